@@ -243,5 +243,5 @@ func requireObject(source objects.Store, o feature.Object) error {
 	if source == nil {
 		return errors.New("there is no folder with objects")
 	}
-	return files.Verify(context.Background(), source, files.Name(o.Tenant, o.Name), int64(o.Bytes), o.Has)
+	return files.Verify(context.Background(), source, files.Name(o.Tenant, o.Name), int64(o.Bytes), o.MatchesHash)
 }

@@ -117,7 +117,7 @@ func (d *decoder) tenants(dst reflect.Value, value any, key string) {
 		}
 		d.section(reflect.ValueOf(&t).Elem(), tree[name], at)
 		checked, required := t.Webhook.Checks()
-		webhooks.Checked.Set(&t.Policy, checked)
+		webhooks.CheckEnabled.Set(&t.Policy, checked)
 		webhooks.CheckRequired.Set(&t.Policy, required)
 		files.Scanned.Set(&t.Policy, t.Scanner.URL != "")
 		tenants[name] = t

@@ -166,11 +166,11 @@ func (o Operator) copyObjects(ctx context.Context, dir string) (done httpapi.Bac
 			return nil // An unfinished upload begins again after a restore.
 		}
 		if o.Host.Clustered() {
-			_, _ = o.files.Fetch(ctx, name, want, object.Has) // If it is still missing, it is counted.
+			_, _ = o.files.Fetch(ctx, name, want, object.MatchesHash) // If it is still missing, it is counted.
 		}
 		bytes, err := mirror.Add(ctx, name)
 		if err == nil && bytes == want && !mirror.Linked(name) { // Older links have the same damage, but older copies may be whole.
-			err = files.Verify(ctx, mirror.Copies(), name, want, object.Has)
+			err = files.Verify(ctx, mirror.Copies(), name, want, object.MatchesHash)
 		}
 		switch {
 		case errors.Is(err, objects.ErrNotFound) || errors.Is(err, files.ErrChanged) || err == nil && (bytes != want || o.Depot.Changed(name)):

@@ -203,13 +203,13 @@ func (n *Node) mendFiles(ctx context.Context, doubts uint64) error {
 // mendObject gets an object from another node, if it is missing here or known to be damaged.
 func (n *Node) mendObject(ctx context.Context, o feature.Object) (fetched bool, err error) {
 	name, bytes := files.Name(o.Tenant, o.Name), int64(o.Bytes)
-	if !n.Depot.Changed(name) || o.Has == nil {
-		return n.files.Fetch(ctx, name, bytes, o.Has)
+	if !n.Depot.Changed(name) || o.MatchesHash == nil {
+		return n.files.Fetch(ctx, name, bytes, o.MatchesHash)
 	}
-	if err := n.files.Replace(ctx, name, bytes, o.Has); err != nil {
+	if err := n.files.Replace(ctx, name, bytes, o.MatchesHash); err != nil {
 		return false, err
 	}
-	return true, n.Depot.Reread(name, bytes, o.Has, &files.Finding{}) // This ends the warning.
+	return true, n.Depot.Reread(name, bytes, o.MatchesHash, &files.Finding{}) // This ends the warning.
 }
 
 // Cluster implements httpapi.Admin.

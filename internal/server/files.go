@@ -135,7 +135,7 @@ func (n *Node) tidyFiles() {
 
 func (n *Node) unfinishedUploads(keep func(name string)) error {
 	rows := n.DB.Snapshot()
-	return errors.Join(feature.Unfinished(n.Host.Registry, rows, func(t entity.Tenant, names []string) error {
+	return errors.Join(feature.UnfinishedUploads(n.Host.Registry, rows, func(t entity.Tenant, names []string) error {
 		for _, name := range names {
 			keep(files.Name(t, name))
 		}
@@ -148,7 +148,7 @@ func (n *Node) deleteDiscarded(tenant string) error {
 	t, _ := n.Host.Tenant(tenant) // All tenants got one at the start.
 	for n.Host.Leading() != nil {
 		rows := n.DB.Snapshot()
-		all, err := feature.Undeleted(n.Host.Registry, rows, t, n.Host.Policy(t))
+		all, err := feature.PendingDeletions(n.Host.Registry, rows, t, n.Host.Policy(t))
 		err = errors.Join(err, rows.Close())
 		for _, e := range all {
 			if n.running() != nil {
@@ -214,7 +214,7 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.Checked, erro
 			if object.Bytes == 0 {
 				return nil
 			}
-			return o.Depot.Reread(files.Name(object.Tenant, object.Name), int64(object.Bytes), object.Has, &done.Changed)
+			return o.Depot.Reread(files.Name(object.Tenant, object.Name), int64(object.Bytes), object.MatchesHash, &done.Changed)
 		})
 	}
 	if done.Missing.Objects > 0 && o.Host.Clustered() {

@@ -21,7 +21,7 @@ func (n *Node) waitingReports() (all []prometheus.Collector) {
 				rows, waiting := n.DB.Snapshot(), math.NaN() // Damage has its own metric.
 				defer rows.Close()                           //nolint:errcheck // A view that was only read has no error.
 				t, _ := n.Host.Tenant(name)
-				n.Host.Registry.Browse(rows, entity.TenantRef(t), n.Host.Policy(t), func(v *entity.View) { waiting = float64(count(tribes.Waiting(v))) })
+				n.Host.Registry.Browse(rows, entity.TenantRef(t), n.Host.Policy(t), func(v *entity.View) { waiting = float64(count(tribes.PendingOperatorCases(v))) })
 				return waiting
 			}))
 		}

@@ -35,7 +35,7 @@ var (
 const (
 	day = 24 * time.Hour
 	// A fingerprint is a hash. The six bytes of a radio address would let whoever has the store follow the accessory.
-	leastFingerprintBytes, mostFingerprintBytes = 16, 64
+	minFingerprintBytes, maxFingerprintBytes = 16, 64
 	// maxNameRunes fits a line on a phone.
 	maxNameRunes = 40
 	// maxEntries bounds the log, so that it fits into one reply. The oldest entry makes room.
@@ -51,8 +51,8 @@ func pair(tx *entity.Tx, req *pb.PairAccessoryRequest) (*pb.PairAccessoryRespons
 	if err := cmp.Or(user.Claim(tx, tx.Caller().User), validateName(req.Name)); err != nil {
 		return nil, err
 	}
-	if n := len(req.Fingerprint); n < leastFingerprintBytes || n > mostFingerprintBytes {
-		return nil, entity.Errorf(entity.Invalid, "fingerprint must be a hash of %d to %d bytes", leastFingerprintBytes, mostFingerprintBytes)
+	if n := len(req.Fingerprint); n < minFingerprintBytes || n > maxFingerprintBytes {
+		return nil, entity.Errorf(entity.Invalid, "fingerprint must be a hash of %d to %d bytes", minFingerprintBytes, maxFingerprintBytes)
 	}
 	count := 0
 	for _, a := range paired.Scan(tx, nil) {
@@ -63,7 +63,7 @@ func pair(tx *entity.Tx, req *pb.PairAccessoryRequest) (*pb.PairAccessoryRespons
 	if most := maxPaired.Of(tx); count >= most {
 		return nil, entity.Errorf(entity.TooLarge, "you can pair at most %d accessories; unpair one first", most)
 	}
-	id := note(tx, pb.AccessoryEntry_PAIRED, req.Name)
+	id := logChange(tx, pb.AccessoryEntry_PAIRED, req.Name)
 	paired.Put(tx, pb.AccessoryKey{Id: id}, &pb.Accessory{Id: id, Fingerprint: req.Fingerprint, Name: req.Name, At: tx.Now().UnixMilli()})
 	return &pb.PairAccessoryResponse{Id: id}, nil
 }
@@ -75,8 +75,8 @@ func validateName(name string) error {
 	return nil
 }
 
-// note emits the event and writes the log. It returns a number that the user has never had.
-func note(tx *entity.Tx, what pb.AccessoryEntry_What, name string) uint64 {
+// logChange emits the event and writes the log. It returns a number that the user has never had.
+func logChange(tx *entity.Tx, what pb.AccessoryEntry_What, name string) uint64 {
 	seq, room := tx.Emit(&pb.AccessoriesChanged{}), maxEntries
 	entries.Put(tx, pb.AccessoryEntryKey{Id: seq}, &pb.AccessoryEntry{What: what, Name: name, At: tx.Now().UnixMilli()})
 	for key := range entries.ScanBefore(tx, pb.AccessoryEntryKey{Id: seq}) {
@@ -98,7 +98,7 @@ func rename(tx *entity.Tx, req *pb.RenameAccessoryRequest) (*pb.RenameAccessoryR
 	case a.Name != req.Name:
 		a.Name = req.Name
 		paired.Put(tx, key, a)
-		note(tx, pb.AccessoryEntry_RENAMED, a.Name)
+		logChange(tx, pb.AccessoryEntry_RENAMED, a.Name)
 	}
 	return &pb.RenameAccessoryResponse{}, nil
 }
@@ -109,7 +109,7 @@ func unpair(tx *entity.Tx, req *pb.UnpairAccessoryRequest) (*pb.UnpairAccessoryR
 	}
 	if a, ok := paired.Get(tx, pb.AccessoryKey{Id: req.Id}); ok {
 		paired.Delete(tx, pb.AccessoryKey{Id: req.Id})
-		note(tx, pb.AccessoryEntry_UNPAIRED, a.Name)
+		logChange(tx, pb.AccessoryEntry_UNPAIRED, a.Name)
 	}
 	return &pb.UnpairAccessoryResponse{}, nil
 }

@@ -33,12 +33,12 @@ var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Command(setIdle),
 	entity.Command(endIdle),
-	entity.Before(connects[*pb.ConnectDeviceRequest]),
-	entity.Before(connects[*pb.RotateRequest]),
-	entity.After(connects[*pb.SignedIn]),
+	entity.Before(recordActivity[*pb.ConnectDeviceRequest]),
+	entity.Before(recordActivity[*pb.RotateRequest]),
+	entity.After(recordActivity[*pb.SignedIn]),
 	entity.Before(acts),
 	entity.After(created),
-	entity.OnChange(idleKept, pb.Kind_USER, reconsider),
+	entity.OnChange(defaultIdleTTL, pb.Kind_USER, applyIdlePolicy),
 
 	entity.Command(erase),
 	entity.Command(erasePage),
@@ -60,13 +60,13 @@ const day = 24 * time.Hour
 var (
 	deleteDelay = entity.NewDuration("account_delete_delay", 0, entity.Setting[time.Duration]{Min: 0, Max: 90 * day,
 		About: "is how long people can take back that they have deleted their account. Meanwhile they cannot use it. 0: it is erased at once. Some laws and app stores expect a way back; 15 d is usual.",
-		Check: atOnce})
+		Check: checkDeleteDelay})
 	idKept = entity.NewDuration("account_id_kept", 30*day, entity.Setting[time.Duration]{Min: day, Max: 3660 * day,
 		About: "is how long nobody can use the user id of an erased person. 30 d: what was still on its way to them is dropped. " +
 			"Whoever gets the id afterwards is a stranger to everybody, and stays blocked by those who had blocked it."})
 )
 
-func atOnce(p *entity.Policy, delay time.Duration) error {
+func checkDeleteDelay(p *entity.Policy, delay time.Duration) error {
 	if p.Name == "chatters" && delay != 0 {
 		return errors.New("profile chatters promises that a deleted account cannot be restored: account_delete_delay must be 0s")
 	}
@@ -83,28 +83,28 @@ func remove(tx *entity.Tx, req *pb.DeleteAccountRequest) (*pb.DeleteAccountRespo
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	return &pb.DeleteAccountResponse{ErasedAt: leave(tx)}, nil
+	return &pb.DeleteAccountResponse{ErasedAt: scheduleErasure(tx)}, nil
 }
 
-// leave erases the user, or does it when the delay is over. It returns when that is; 0: now.
-func leave(tx *entity.Tx) int64 {
+// scheduleErasure erases the user, or does it when the delay is over. It returns when that is; 0: now.
+func scheduleErasure(tx *entity.Tx) int64 {
 	account := user.Accounts.Edit(tx)
 	delay := deleteDelay.Of(tx)
 	switch {
 	case account.LeavesAt != 0:
 		return account.LeavesAt
 	case delay == 0:
-		begin(tx)
+		beginErasure(tx)
 		return 0
 	}
 	account.LeavesAt = tx.MaxNow().Add(delay).UnixMilli()
-	stays(tx, account)
+	deferErasure(tx, account)
 	tx.Emit(&pb.UserRestricted{})
 	return account.LeavesAt
 }
 
-// stays sets the timer of an account that is leaving, and reports whether its time has not come yet.
-func stays(tx *entity.Tx, account *pb.Account) bool {
+// deferErasure sets the timer of an account that is leaving, and reports whether its time has not come yet.
+func deferErasure(tx *entity.Tx, account *pb.Account) bool {
 	end, over := tx.WaitUntil(time.UnixMilli(account.LeavesAt), deleteDelay.Of(tx), &pb.EraseAccountRequest{Due: true})
 	account.LeavesAt = end.UnixMilli()
 	user.Accounts.Put(tx, account)
@@ -129,19 +129,19 @@ func erase(tx *entity.Tx, req *pb.EraseAccountRequest) (*pb.EraseAccountResponse
 	account, known := user.Accounts.Get(tx)
 	switch {
 	case account.GetErasedAt() != 0, req.Due && account.GetLeavesAt() == 0:
-	case req.Due && stays(tx, user.Accounts.Edit(tx)):
+	case req.Due && deferErasure(tx, user.Accounts.Edit(tx)):
 	case req.Before == 0 && !known:
 		return nil, entity.Errorf(entity.NotFound, "there is no such user")
-	case req.Before != 0 && !listed(tx, account, req):
+	case req.Before != 0 && !matchesErasureEntry(tx, account, req):
 	default:
-		begin(tx)
+		beginErasure(tx)
 		return &pb.EraseAccountResponse{Begun: true}, nil
 	}
 	return &pb.EraseAccountResponse{}, nil
 }
 
-// listed reports whether a line of the list of erased people is about an account.
-func listed(tx *entity.Tx, account *pb.Account, line *pb.EraseAccountRequest) bool {
+// matchesErasureEntry reports whether a line of the list of erased people is about an account.
+func matchesErasureEntry(tx *entity.Tx, account *pb.Account, line *pb.EraseAccountRequest) bool {
 	switch {
 	case account.GetCreatedAt() == 0 && !tx.Now().After(time.UnixMilli(line.Before).Add(idKept.Of(tx))):
 		return true // The backup is older than the account. Nobody may have the id yet.

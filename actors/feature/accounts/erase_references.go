@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	// messagesAtOnce is the number of events that one Step looks at for messages of an erased person.
+	// messagesBatch is the number of events that one Step looks at for messages of an erased person.
 	// Even the smallest policy allows it.
-	messagesAtOnce = 1000
-	// unnamedAtOnce is the number of events that one Step decodes to find names in them.
-	unnamedAtOnce = 250
+	messagesBatch = 1000
+	// scrubBatch is the number of events that one Step decodes to find names in them.
+	scrubBatch = 250
 )
 
 // forget runs on each conversation that may know an erased person. The hooks of other features have
@@ -40,9 +40,9 @@ func forget(tx *entity.Tx, req *pb.ForgetPersonRequest) (*pb.ForgetPersonRespons
 // forgetMessages revokes a page of the messages of an erased person, as if they had done it. Where
 // nobody is left who could read them, it deletes those of everybody.
 func forgetMessages(tx *entity.Tx, req *pb.ForgetMessagesRequest) (*pb.ForgetMessagesResponse, error) {
-	through := min(req.Through, req.From+messagesAtOnce-1)
+	through := min(req.Through, req.From+messagesBatch-1)
 	if req.Member == 0 {
-		through = unname(tx, req.From, through)
+		through = scrubNames(tx, req.From, through)
 		conversation.Expire(tx, req.From, through)
 	} else {
 		through = revoke(tx, req, through)
@@ -53,12 +53,12 @@ func forgetMessages(tx *entity.Tx, req *pb.ForgetMessagesRequest) (*pb.ForgetMes
 	return &pb.ForgetMessagesResponse{}, nil
 }
 
-// unname takes the names and announcements out of a range of the log, if the conversation has lost its name. It returns how far it has come.
-func unname(tx *entity.Tx, from, through uint64) uint64 {
+// scrubNames takes the names and announcements out of a range of the log, if the conversation has lost its name. It returns how far it has come.
+func scrubNames(tx *entity.Tx, from, through uint64) uint64 {
 	if info := conversation.Of(tx); info.GetName() != "" || info.GetType() == pb.Conversation_DIRECT {
 		return through
 	}
-	through = min(through, from+unnamedAtOnce-1)
+	through = min(through, from+scrubBatch-1)
 	var seqs []uint64
 	var bodies []entity.Message
 	tx.Events(from, through, false, func(e *entity.Event) bool {

@@ -8,13 +8,13 @@ import (
 	"kith/actors/user"
 )
 
-// tracesAtOnce is the number of rows that one Step follows. Even the smallest policy lets it send a
+// tracesBatch is the number of rows that one Step follows. Even the smallest policy lets it send a
 // tell for each.
-const tracesAtOnce = 200
+const tracesBatch = 200
 
-// begin erases the user of this entity. From now on nobody finds them, and nothing reaches them. The
+// beginErasure erases the user of this entity. From now on nobody finds them, and nothing reaches them. The
 // rest follows in pages.
-func begin(tx *entity.Tx) {
+func beginErasure(tx *entity.Tx) {
 	account, _ := user.Accounts.Get(tx)
 	seq := tx.Emit(&pb.AccountErased{})
 	user.Accounts.Put(tx, &pb.Account{
@@ -34,7 +34,7 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 	if account.ErasedAt == 0 || account.Done {
 		return resp, nil
 	}
-	places, next := tx.RelatedEntities(req.UserId, req.After, tracesAtOnce)
+	places, next := tx.RelatedEntities(req.UserId, req.After, tracesBatch)
 	for _, to := range places {
 		user.PropagateErasure(tx, to)
 	}

@@ -13,7 +13,7 @@ var (
 	exportDelay = entity.NewDuration("export_delay", day, entity.Setting[time.Duration]{Min: 0, Max: 7 * day,
 		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
 		About:    "is how long people wait for a copy of their data. 24 h, as in Telegram: until then they can stop it on any device, if somebody else has asked for it with a stolen one. Only dev and bench allow less than an hour.",
-		Check:    protects})
+		Check:    checkExportDelay})
 	exportWindow = entity.NewDuration("export_window", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
 		About: "is how long the copy can then be downloaded. 7 d: long enough to get to a computer."})
 	exportAgain = entity.NewDuration("export_again", day, entity.Setting[time.Duration]{Min: 0, Max: 30 * day,
@@ -21,12 +21,12 @@ var (
 		About:    "is how long after a request for a copy people can make the next one, also if they have stopped it. 24 h: all their devices are told each time."})
 )
 
-// leastDelay is the shortest export_delay with which somebody can still notice a stranger.
-const leastDelay = time.Hour
+// minDelay is the shortest export_delay with which somebody can still notice a stranger.
+const minDelay = time.Hour
 
-func protects(p *entity.Policy, delay time.Duration) error {
-	if delay < leastDelay && p.Name != "dev" && p.Name != "bench" {
-		return fmt.Errorf("export_delay is %s; it must be at least %s, except in the profile dev", delay, leastDelay)
+func checkExportDelay(p *entity.Policy, delay time.Duration) error {
+	if delay < minDelay && p.Name != "dev" && p.Name != "bench" {
+		return fmt.Errorf("export_delay is %s; it must be at least %s, except in the profile dev", delay, minDelay)
 	}
 	return nil
 }
@@ -45,10 +45,10 @@ func export(tx *entity.Tx, _ *pb.ExportRequest) (*pb.ExportResponse, error) {
 		return nil, err
 	}
 	last, _ := exports.Get(tx)
-	if times := open(tx, last); times != nil {
+	if times := activeExport(tx, last); times != nil {
 		return &pb.ExportResponse{Times: times}, nil
 	}
-	if again := againAt(tx, last); again != 0 {
+	if again := nextExportAt(tx, last); again != 0 {
 		return nil, entity.Errorf(entity.TooLarge, "you have asked for a copy lately; you can ask again from %s on", user.FormatTime(again))
 	}
 	from := tx.MaxNow().Add(exportDelay.Of(tx))
@@ -59,7 +59,7 @@ func export(tx *entity.Tx, _ *pb.ExportRequest) (*pb.ExportResponse, error) {
 		AskedAt: tx.MaxNow().UnixMilli(), From: from.UnixMilli(), Until: from.Add(exportWindow.Of(tx)).UnixMilli(), DeviceId: tx.Caller().Device,
 	}
 	exports.Put(tx, row)
-	times := open(tx, row)
+	times := activeExport(tx, row)
 	tx.Emit(&pb.ExportAsked{Times: times})
 	return &pb.ExportResponse{Times: times}, nil
 }
@@ -70,26 +70,26 @@ func exported(v *entity.View, _ *pb.ExportedRequest) (*pb.ExportedResponse, erro
 	}
 	last, _ := exports.Get(v)
 	taken, _ := operators.Get(v)
-	resp := &pb.ExportedResponse{Times: open(v, last), OperatorAt: taken.GetAt()}
+	resp := &pb.ExportedResponse{Times: activeExport(v, last), OperatorAt: taken.GetAt()}
 	if resp.Times == nil {
-		resp.AgainAt = againAt(v, last)
+		resp.AgainAt = nextExportAt(v, last)
 	}
 	return resp, nil
 }
 
-// open returns the times of a copy that somebody waits for or can download, or nil.
-func open(v entity.Viewer, last *pb.AskedExport) *pb.ExportTimes {
+// activeExport returns the times of a copy that somebody waits for or can download, or nil.
+func activeExport(v entity.Viewer, last *pb.AskedExport) *pb.ExportTimes {
 	if last == nil || last.Stopped || v.Now().UnixMilli() >= last.Until {
 		return nil
 	}
-	if last.AskedAt > v.MaxNow().Add(leastDelay).UnixMilli() {
+	if last.AskedAt > v.MaxNow().Add(minDelay).UnixMilli() {
 		return nil // The clock was ahead. They can ask again at once.
 	}
 	return &pb.ExportTimes{From: last.From, Until: last.Until, DeviceId: last.DeviceId}
 }
 
-// againAt returns when the user can ask for the next copy, or 0 if they can now.
-func againAt(v entity.Viewer, last *pb.AskedExport) int64 {
+// nextExportAt returns when the user can ask for the next copy, or 0 if they can now.
+func nextExportAt(v entity.Viewer, last *pb.AskedExport) int64 {
 	now, again := v.MaxNow().UnixMilli(), last.GetAskedAt()+exportAgain.Of(v).Milliseconds()
 	if last == nil || now >= again || last.AskedAt > now { // Then the clock was ahead.
 		return 0
@@ -102,7 +102,7 @@ func stopExport(tx *entity.Tx, _ *pb.StopExportRequest) (*pb.StopExportResponse,
 		return nil, err
 	}
 	row := exports.Edit(tx)
-	if open(tx, row) == nil {
+	if activeExport(tx, row) == nil {
 		return &pb.StopExportResponse{}, nil
 	}
 	row.Stopped = true
@@ -124,7 +124,7 @@ func takeExport(tx *entity.Tx, req *pb.TakeExportRequest) (*pb.TakeExportRespons
 	}
 	if !req.Operator {
 		last, _ := exports.Get(tx)
-		switch times := open(tx, last); {
+		switch times := activeExport(tx, last); {
 		case times == nil:
 			return nil, entity.Errorf(entity.NotFound, "there is no copy to download; ask for one with Accounts.Export")
 		case tx.Now().UnixMilli() < times.From:

@@ -8,16 +8,16 @@ import (
 	"kith/actors/user"
 )
 
-var idleKept = entity.NewDuration("account_idle_kept", entity.Unlimited, entity.Setting[time.Duration]{Min: 30 * day, Max: entity.Unlimited,
+var defaultIdleTTL = entity.NewDuration("account_idle_kept", entity.Unlimited, entity.Setting[time.Duration]{Min: 30 * day, Max: entity.Unlimited,
 	Profiles: map[string]time.Duration{"chatters": 183 * day},
 	Promised: map[string][2]time.Duration{"chatters": {183 * day, 730 * day}},
 	About: "is how long an account is kept that nobody uses, unless its owner chooses another time. Then it is deleted as if they had done it. " +
 		"chatters: 6 months."})
 
-// People can choose from leastIdleDays to mostIdleDays, as in Telegram.
+// People can choose from minIdleDays to maxIdleDays, as in Telegram.
 const (
-	leastIdleDays = 30
-	mostIdleDays  = 730
+	minIdleDays = 30
+	maxIdleDays = 730
 )
 
 // idleNotice is the time between AccountIdle and the deletion. 14 d: an app can write to the owner,
@@ -30,7 +30,7 @@ func get(v *entity.View, _ *pb.GetAccountRequest) (*pb.GetAccountResponse, error
 	}
 	account, _ := user.Accounts.Get(v)
 	return &pb.GetAccountResponse{
-		CreatedAt: account.GetCreatedAt(), IdleDays: inDays(idleLife(v, account)), UsualIdleDays: inDays(idleKept.Of(v)),
+		CreatedAt: account.GetCreatedAt(), IdleDays: inDays(idleLife(v, account)), UsualIdleDays: inDays(defaultIdleTTL.Of(v)),
 	}, nil
 }
 
@@ -45,8 +45,8 @@ func setIdle(tx *entity.Tx, req *pb.SetIdleRequest) (*pb.SetIdleResponse, error)
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	if req.Days != 0 && (req.Days < leastIdleDays || req.Days > mostIdleDays) {
-		return nil, entity.Errorf(entity.Invalid, "choose from %d to %d days", leastIdleDays, mostIdleDays)
+	if req.Days != 0 && (req.Days < minIdleDays || req.Days > maxIdleDays) {
+		return nil, entity.Errorf(entity.Invalid, "choose from %d to %d days", minIdleDays, maxIdleDays)
 	}
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func setIdle(tx *entity.Tx, req *pb.SetIdleRequest) (*pb.SetIdleResponse, error)
 	account := user.Accounts.Edit(tx)
 	if account.IdleDays != req.Days {
 		account.IdleDays = req.Days
-		use(tx, account)
+		touch(tx, account)
 	}
 	return &pb.SetIdleResponse{}, nil
 }
@@ -64,14 +64,14 @@ func idleLife(v entity.Viewer, account *pb.Account) time.Duration {
 	if account.GetIdleDays() != 0 {
 		return time.Duration(account.IdleDays) * day
 	}
-	return idleKept.Of(v)
+	return defaultIdleTTL.Of(v)
 }
 
-// connects notes once a day that the account is used.
-func connects[M entity.Message](tx *entity.Tx, _ M) error {
+// recordActivity notes once a day that the account is used.
+func recordActivity[M entity.Message](tx *entity.Tx, _ M) error {
 	account, ok := user.Accounts.Get(tx)
 	if ok && account.CreatedAt != 0 && account.ErasedAt == 0 && tx.Now().UnixMilli()-account.UsedAt >= day.Milliseconds() {
-		use(tx, user.Accounts.Edit(tx))
+		touch(tx, user.Accounts.Edit(tx))
 	}
 	return nil
 }
@@ -86,12 +86,12 @@ func acts(tx *entity.Tx, _ *pb.ActAsUserRequest) error {
 }
 
 func created(tx *entity.Tx, _ *pb.UserCreated) error {
-	use(tx, user.Accounts.Edit(tx))
+	touch(tx, user.Accounts.Edit(tx))
 	return nil
 }
 
-// use stores that the account is used now, and sets the timer that deletes it.
-func use(tx *entity.Tx, account *pb.Account) {
+// touch stores that the account is used now, and sets the timer that deletes it.
+func touch(tx *entity.Tx, account *pb.Account) {
 	account.UsedAt, account.IdleSince = tx.Now().Truncate(day).UnixMilli(), 0
 	user.Accounts.Put(tx, account)
 	if kept := idleLife(tx, account); kept != entity.Unlimited {
@@ -101,8 +101,8 @@ func use(tx *entity.Tx, account *pb.Account) {
 	}
 }
 
-// reconsider applies another account_idle_kept to somebody who may never connect again.
-func reconsider(tx *entity.Tx) {
+// applyIdlePolicy applies another account_idle_kept to somebody who may never connect again.
+func applyIdlePolicy(tx *entity.Tx) {
 	if account, _ := user.Accounts.Get(tx); account.GetCreatedAt() != 0 {
 		tx.TellAt(nil, tx.Now(), &pb.EndIdleRequest{})
 	}
@@ -130,7 +130,7 @@ func endIdle(tx *entity.Tx, req *pb.EndIdleRequest) (*pb.EndIdleResponse, error)
 	case now.Before(warned.Add(idleNotice)):
 		tx.TellAt(nil, warned.Add(idleNotice), req)
 	default:
-		leave(tx)
+		scheduleErasure(tx)
 	}
 	return resp, nil
 }

@@ -17,7 +17,7 @@ var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
 	entity.Command(declare),
 	entity.Query(get),
 	entity.Command(turn),
-	entity.Command(rejudge),
+	entity.Command(recheck),
 	entity.After(ageChanged),
 	entity.Command(reviewFavouring),
 	entity.Before(poserErased),
@@ -45,8 +45,8 @@ var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
 	},
 }}
 
-// oldest is the highest age that is accepted. Nobody has lived for 125 years yet.
-const oldest = 125
+// maxAge is the highest age that is accepted. Nobody has lived for 125 years yet.
+const maxAge = 125
 
 // declare stores the age band of somebody who says when they were born. If they are too young,
 // that is a reply and not an error, because a refused command could not store it.
@@ -71,7 +71,7 @@ func declare(tx *entity.Tx, req *pb.DeclareAgeRequest) (*pb.DeclareAgeResponse, 
 	case band != pb.AgeBand_AGE_UNKNOWN:
 		return nil, entity.Errorf(entity.Conflict, "you have already given another birth date; ask the people who run this server to correct it")
 	}
-	return enter(tx, age, born)
+	return storeFirstAge(tx, age, born)
 }
 
 // ageOf returns what is stored about somebody with a birth date, who lives in a country, and that date.
@@ -80,7 +80,7 @@ func ageOf(tx *entity.Tx, birthDate, country string) (age *pb.Age, born time.Tim
 		return nil, born, err
 	}
 	born, err = time.Parse(time.DateOnly, birthDate)
-	if err != nil || born.After(tx.Now()) || born.Before(tx.Now().AddDate(-oldest, 0, 0)) {
+	if err != nil || born.After(tx.Now()) || born.Before(tx.Now().AddDate(-maxAge, 0, 0)) {
 		return nil, born, entity.Errorf(entity.Invalid, "birth_date must be a date in the past, such as 2001-05-31")
 	}
 	least, err := leastAgeIn(tx, country)
@@ -97,9 +97,9 @@ func requireAges(v entity.Viewer) error {
 	return nil
 }
 
-// enter stores the age of somebody who has given it for the first time, unless somebody on the
+// storeFirstAge stores the age of somebody who has given it for the first time, unless somebody on the
 // same device was too young.
-func enter(tx *entity.Tx, age *pb.Age, born time.Time) (*pb.DeclareAgeResponse, error) {
+func storeFirstAge(tx *entity.Tx, age *pb.Age, born time.Time) (*pb.DeclareAgeResponse, error) {
 	device := deviceName(tx.Caller().Device)
 	refusal, err := entity.Ask[*pb.DeviceRefusalResponse](tx, &pb.DeviceRefusalRequest{Name: device})
 	if err != nil {
@@ -113,7 +113,7 @@ func enter(tx *entity.Tx, age *pb.Age, born time.Time) (*pb.DeclareAgeResponse, 
 	}
 	set(tx, age, born)
 	if age.RefusedUntil != 0 && tx.Caller().Key() == "" { // A server key speaks for all users.
-		refuse(tx, tx.Caller().Device, age.RefusedUntil)
+		blockDevice(tx, tx.Caller().Device, age.RefusedUntil)
 	}
 	return &pb.DeclareAgeResponse{Band: age.Band, RefusedUntil: age.RefusedUntil}, nil
 }
@@ -165,7 +165,7 @@ func bandOf(tx *entity.Tx, born time.Time, least int) *pb.Age {
 // if the user has only grown older.
 func set(tx *entity.Tx, age *pb.Age, born time.Time) {
 	old, _ := user.Ages.Get(tx)
-	posed := age.Band == pb.AgeBand_ADULT && ofAgeEarlier(old, born)
+	posed := age.Band == pb.AgeBand_ADULT && becameAdultEarlier(old, born)
 	if age.Band == pb.AgeBand_ADULT && !posed { // Otherwise it has done its work, and each token would repeat that.
 		age.MinorUntil = minorUntil(old)
 	}

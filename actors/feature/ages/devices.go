@@ -9,33 +9,33 @@ import (
 // A device is an entity of its own, so that a child who was refused cannot try another birth
 // date with another account on the same phone. It does not know who has used the device.
 
-// uniqueFrom is the length from which the id of a device names one installation. Shorter ones, such as
+// minUniqueDeviceID is the length from which the id of a device names one installation. Shorter ones, such as
 // "phone", are those of many people.
-const uniqueFrom = 16
+const minUniqueDeviceID = 16
 
 var refusals = entity.OneRow[pb.AgeRefusal]()
 
 // deviceName returns the name of a device's entity. The space keeps it apart from usernames.
 func deviceName(id string) string { return "device " + id }
 
-// refuse tells a device that it was used by somebody who is too young.
-func refuse(tx *entity.Tx, device string, until int64) {
-	if name := deviceName(device); len(device) >= uniqueFrom {
+// blockDevice tells a device that it was used by somebody who is too young.
+func blockDevice(tx *entity.Tx, device string, until int64) {
+	if name := deviceName(device); len(device) >= minUniqueDeviceID {
 		tx.Tell(entity.Name(tx.Self().Tenant, name), &pb.RefuseDeviceRequest{Name: name, Until: until})
 	}
 }
 
-// refuseAll is refuse for all devices of the user.
-func refuseAll(tx *entity.Tx) {
+// blockAllDevices is blockDevice for all devices of the user.
+func blockAllDevices(tx *entity.Tx) {
 	for key := range user.Devices.Scan(tx, nil) {
-		refuse(tx, key.Device, tx.Now().Add(user.AgeRetry.Of(tx)).UnixMilli())
+		blockDevice(tx, key.Device, tx.Now().Add(user.AgeRetry.Of(tx)).UnixMilli())
 	}
 }
 
 // leaves keeps somebody whose account is frozen from beginning anew at once.
 func leaves(tx *entity.Tx, _ *pb.DeleteAccountRequest) error {
 	if user.FrozenUntil(tx) != 0 {
-		refuseAll(tx)
+		blockAllDevices(tx)
 	}
 	return nil
 }

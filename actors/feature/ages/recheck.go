@@ -16,7 +16,7 @@ func tightens(tx *entity.Tx, old, age *pb.Age) bool {
 		return user.IsMinor(tx)
 	case user.IsMinor(tx):
 		return old.Band == pb.AgeBand_FROM_16_TO_17 && user.IsUnder16(tx)
-	case old.Band == pb.AgeBand_FROM_16_TO_17: // They may have come of age. Only the date tells: see ofAgeEarlier.
+	case old.Band == pb.AgeBand_FROM_16_TO_17: // They may have come of age. Only the date tells: see becameAdultEarlier.
 		return false
 	default:
 		return old.Band != pb.AgeBand_AGE_UNKNOWN || age.Corrected
@@ -31,17 +31,17 @@ func minorUntil(age *pb.Age) int64 {
 	return age.GetMinorUntil()
 }
 
-// ofAgeEarlier reports whether somebody with a birth date came of age before the month that was known.
+// becameAdultEarlier reports whether somebody with a birth date came of age before the month that was known.
 // That is the month before the end of the band.
-func ofAgeEarlier(known *pb.Age, born time.Time) bool {
+func becameAdultEarlier(known *pb.Age, born time.Time) bool {
 	until := minorUntil(known)
 	return until != 0 && !born.IsZero() &&
 		born.AddDate(user.BandEnds(pb.AgeBand_FROM_16_TO_17), 0, 0).Before(time.UnixMilli(until).UTC().AddDate(0, -1, 0))
 }
 
-// rejudge passes the ties of an adult on to the other people, of whom only minors do anything. On a minor,
+// recheck passes the ties of an adult on to the other people, of whom only minors do anything. On a minor,
 // the hooks of the features have ended the ties (see user.FailingRecheck), and it notes who has posed.
-func rejudge(tx *entity.Tx, req *pb.RejudgeRequest) (*pb.RejudgeResponse, error) {
+func recheck(tx *entity.Tx, req *pb.RejudgeRequest) (*pb.RejudgeResponse, error) {
 	for _, id := range req.People {
 		switch other := entity.User(tx.Self().Tenant, id); {
 		case other == tx.Self():
@@ -49,14 +49,14 @@ func rejudge(tx *entity.Tx, req *pb.RejudgeRequest) (*pb.RejudgeResponse, error)
 			user.FalseAgeAdults.Put(tx, pb.PoserKey{User: other.ID}, &pb.Poser{})
 			user.SyncRelation(tx, other.ID)
 		case !req.Posed:
-			confess(tx, other)
+			reportFalseAge(tx, other)
 		}
 	}
 	return &pb.RejudgeResponse{}, nil
 }
 
-// confess tells somebody that the user has posed, unless the user is a minor.
-func confess(tx *entity.Tx, to entity.Ref) {
+// reportFalseAge tells somebody that the user has posed, unless the user is a minor.
+func reportFalseAge(tx *entity.Tx, to entity.Ref) {
 	if account, here := user.Accounts.Get(tx); here && !user.IsMinor(tx) {
 		tx.Tell(to, &pb.RejudgeRequest{People: []string{account.UserId}, Posed: true})
 	}
@@ -81,7 +81,7 @@ func reviewFavouring(tx *entity.Tx, req *pb.ReviewFavouringRequest) (*pb.ReviewF
 			break
 		}
 		if trace.Favoured {
-			confess(tx, entity.Ref{Tenant: tenant, Kind: pb.Kind_USER, ID: key.Entity.Number})
+			reportFalseAge(tx, entity.Ref{Tenant: tenant, Kind: pb.Kind_USER, ID: key.Entity.Number})
 		}
 		if rows++; rows == limit {
 			tx.Continue(&pb.ReviewFavouringRequest{Cursor: entity.Cursor(key.Entity.Number)})

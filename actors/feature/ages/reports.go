@@ -15,9 +15,9 @@ import (
 const day = 24 * time.Hour
 
 var (
-	reportLife = entity.NewDuration("age_report_life", 14*day, entity.Setting[time.Duration]{Min: day, Max: 90 * day,
+	reportTTL = entity.NewDuration("age_report_life", 14*day, entity.Setting[time.Duration]{Min: day, Max: 90 * day,
 		About: "is how long a report that somebody is too young waits for your decision, and so how long it can freeze their account. 14 d: enough for a holiday."})
-	toFreeze = entity.NewInt("age_reports_to_freeze", 3, entity.Setting[int]{Unit: "people", Min: 0, Max: maxReporters,
+	reportsToFreeze = entity.NewInt("age_reports_to_freeze", 3, entity.Setting[int]{Unit: "people", Min: 0, Max: maxReporters,
 		About: "is how many of somebody's own friends and contacts have to report them as too young until their account is frozen at once; 0: only you suspend accounts. " +
 			"Reports of strangers never freeze it, and none do a second time or after you have checked the age."})
 )
@@ -31,7 +31,7 @@ const (
 
 var (
 	reports       = entity.TableBy[pb.AgeReportKey]()
-	doubtedPeople = entity.TableBy[pb.DoubtedPersonKey]()
+	reportedUsers = entity.TableBy[pb.DoubtedPersonKey]()
 )
 
 // report runs on whoever makes it. The reply does not depend on the other person.
@@ -69,9 +69,9 @@ func doubt(tx *entity.Tx, req *pb.DoubtAgeRequest) (*pb.DoubtAgeResponse, error)
 	d := user.AgeCases.Edit(tx)
 	near := add(tx, d)
 	if !d.Frozen { // Otherwise further reports would keep them out for ever.
-		d.Until = tx.Now().Add(reportLife.Of(tx)).UnixMilli()
+		d.Until = tx.Now().Add(reportTTL.Of(tx)).UnixMilli()
 		tx.TellAt(nil, time.UnixMilli(d.Until), &pb.EndAgeDoubtRequest{})
-		if d.Frozen = !age.Checked && !age.WasFrozen && toFreeze.Of(tx) > 0 && near >= toFreeze.Of(tx); d.Frozen {
+		if d.Frozen = !age.Checked && !age.WasFrozen && reportsToFreeze.Of(tx) > 0 && near >= reportsToFreeze.Of(tx); d.Frozen {
 			age.WasFrozen = true
 			user.Ages.Put(tx, age)
 			tx.Emit(&pb.UserRestricted{})
@@ -89,7 +89,7 @@ func doubt(tx *entity.Tx, req *pb.DoubtAgeRequest) (*pb.DoubtAgeResponse, error)
 // add adds the caller's report, and returns how many are of people who are close now. If there are too
 // many, the latest one of a stranger goes, so that nobody can bury a report under others.
 func add(tx *entity.Tx, d *pb.AgeDoubt) (near int) {
-	old := tx.Now().Add(-reportLife.Of(tx)).UnixMilli()
+	old := tx.Now().Add(-reportTTL.Of(tx)).UnixMilli()
 	d.Reports = slices.DeleteFunc(d.Reports, func(r *pb.AgeReportsResponse_Report) bool { return r.At <= old })
 	i := slices.IndexFunc(d.Reports, func(r *pb.AgeReportsResponse_Report) bool { return r.UserId == tx.Caller().User })
 	if i < 0 {
@@ -113,11 +113,11 @@ func add(tx *entity.Tx, d *pb.AgeDoubt) (near int) {
 // endDoubt may run early, and after a clock was ahead the row may say a time that is far too late.
 func endDoubt(tx *entity.Tx, req *pb.EndAgeDoubtRequest) (*pb.EndAgeDoubtResponse, error) {
 	if d := user.AgeCases.Edit(tx); tx.Now().UnixMilli() < d.Until {
-		d.Until = min(d.Until, tx.Now().Add(reportLife.Of(tx)).UnixMilli())
+		d.Until = min(d.Until, tx.Now().Add(reportTTL.Of(tx)).UnixMilli())
 		user.AgeCases.Put(tx, d)
 		tx.TellAt(nil, time.UnixMilli(d.Until), req)
 	} else {
-		settle(tx)
+		deleteReports(tx)
 	}
 	return &pb.EndAgeDoubtResponse{}, nil
 }
@@ -128,8 +128,8 @@ func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 	return nil
 }
 
-// settle deletes the reports about the user, if there are any.
-func settle(tx *entity.Tx) {
+// deleteReports deletes the reports about the user, if there are any.
+func deleteReports(tx *entity.Tx) {
 	if announceEnd(tx) {
 		user.AgeCases.Delete(tx)
 	}
@@ -161,9 +161,9 @@ func unsay(tx *entity.Tx, req *pb.UnsayAgeRequest) (*pb.UnsayAgeResponse, error)
 
 func file(tx *entity.Tx, req *pb.FileAgeDoubtRequest) (*pb.FileAgeDoubtResponse, error) {
 	if key := (pb.DoubtedPersonKey{User: req.User}); req.Person == nil {
-		doubtedPeople.Delete(tx, key)
+		reportedUsers.Delete(tx, key)
 	} else {
-		doubtedPeople.Put(tx, key, req.Person)
+		reportedUsers.Put(tx, key, req.Person)
 	}
 	return &pb.FileAgeDoubtResponse{}, nil
 }

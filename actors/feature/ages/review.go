@@ -14,7 +14,7 @@ func doubted(v *entity.View, req *pb.ListDoubtedRequest) (*pb.ListDoubtedRespons
 		return nil, err
 	}
 	resp := &pb.ListDoubtedResponse{}
-	resp.People, resp.Cursor = entity.TakePage(doubtedPeople.ScanAfter(v, nil, pb.DoubtedPersonKey{User: after}), limit, func(k pb.DoubtedPersonKey) uint64 { return k.User })
+	resp.People, resp.Cursor = entity.TakePage(reportedUsers.ScanAfter(v, nil, pb.DoubtedPersonKey{User: after}), limit, func(k pb.DoubtedPersonKey) uint64 { return k.User })
 	return resp, nil
 }
 
@@ -69,7 +69,7 @@ func correct(tx *entity.Tx, req *pb.CorrectAgeRequest) (*pb.CorrectAgeResponse, 
 	case age.RefusedUntil == 0 && req.Erase:
 		return nil, entity.Errorf(entity.Conflict, "with this birth date and country they are old enough, so nothing was changed")
 	case req.Erase:
-		refuseAll(tx)
+		blockAllDevices(tx)
 		set(tx, age, born) // So that their number is refused, too.
 		tx.Continue(&pb.EraseAccountRequest{})
 		return &pb.CorrectAgeResponse{}, nil
@@ -100,5 +100,5 @@ func decide(tx *entity.Tx) {
 		age.Checked = true
 		user.Ages.Put(tx, age)
 	}
-	settle(tx)
+	deleteReports(tx)
 }

@@ -18,7 +18,7 @@ import (
 
 // Feature is the albums feature.
 var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
-	conversation.Content(mark, conversation.ContentRules{}), // Only this feature sends albums.
+	conversation.Content(entityType, conversation.ContentRules{}), // Only this feature sends albums.
 	entity.Command(create),
 	entity.Command(change),
 	entity.After(revoked),
@@ -37,22 +37,22 @@ var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Query(items),
 
-	entity.Command(plead),
-	entity.Command(pleaded),
+	entity.Command(requestRemoval),
+	entity.Command(noteRemovalRequest),
 	entity.Command(keep),
-	entity.Command(lapse),
+	entity.Command(expireRemovalRequests),
 }, SimHints: entity.SimHints{
 	Values:     map[string][]string{"item_id": {"1", "1", "2"}, "cover_id": {"0", "1"}, "about": {"0"}},
-	TextEntity: mark,
+	TextEntity: entityType,
 }}
 
 const (
-	// mark is the type of the text entity that tells clients that a text is the title of an album.
-	mark = "album"
+	// entityType is the type of the text entity that tells clients that a text is the title of an album.
+	entityType = "album"
 	// maxTitleChars is as long as the name of a tribe.
 	maxTitleChars = 100
-	// clearedAtOnce is the number of items that one Step deletes. Each has up to two files and a timer.
-	clearedAtOnce = 100
+	// clearBatch is the number of items that one Step deletes. Each has up to two files and a timer.
+	clearBatch = 100
 )
 
 var albums = entity.TableBy[pb.AlbumSettingsKey]()
@@ -76,7 +76,7 @@ func create(tx *entity.Tx, req *pb.CreateAlbumRequest) (*pb.CreateAlbumResponse,
 			return nil, err
 		}
 	}
-	content, err := titled(tx, req.Title)
+	content, err := titleContent(tx, req.Title)
 	if err != nil {
 		return nil, err
 	}
@@ -95,15 +95,15 @@ func mayShare(v entity.Viewer, shared bool) error {
 	return nil
 }
 
-// titled returns the post of an album.
-func titled(v entity.Viewer, title string) (*pb.Content, error) {
+// titleContent returns the post of an album.
+func titleContent(v entity.Viewer, title string) (*pb.Content, error) {
 	title = strings.TrimSpace(title)
 	if n := utf8.RuneCountInString(title); n == 0 || n > maxTitleChars || strings.ContainsFunc(title, user.IsLayoutControl) {
 		return nil, entity.Errorf(entity.Invalid, "the title of an album is one line of 1 to %d characters", maxTitleChars)
 	}
-	all := &pb.TextEntity{Type: mark, Length: uint32(conversation.UTF16Units(title))}
+	all := &pb.TextEntity{Type: entityType, Length: uint32(conversation.UTF16Units(title))}
 	content := pb.TextContent(title, all)
-	return content, conversation.ValidateContent(v, content, mark)
+	return content, conversation.ValidateContent(v, content, entityType)
 }
 
 // An album is one that the caller reads.
@@ -119,7 +119,7 @@ func find(v entity.Viewer, seq uint64) (album, error) {
 	if a, ok := read(v, conversation.NewReader(v, v.Caller()), seq); ok {
 		return a, nil
 	}
-	return album{}, noAlbum()
+	return album{}, errNotFound()
 }
 
 func read(v entity.Viewer, reader *conversation.Reader, seq uint64) (album, bool) {
@@ -134,19 +134,19 @@ func read(v entity.Viewer, reader *conversation.Reader, seq uint64) (album, bool
 	return album{row, reader.AlbumFilter(seq), post, reader}, true
 }
 
-func noAlbum() error {
+func errNotFound() error {
 	return entity.Errorf(entity.NotFound, "there is no such album, or it is not for you")
 }
 
-// made reports whether the caller has made the album, and is still a member.
-func (a album) made() bool { return a.post.By != "" && a.post.By == a.reader.Member().GetUserId() }
+// isCreator reports whether the caller has made the album, and is still a member.
+func (a album) isCreator() bool { return a.post.By != "" && a.post.By == a.reader.Member().GetUserId() }
 
 func change(tx *entity.Tx, req *pb.ChangeAlbumRequest) (*pb.ChangeAlbumResponse, error) {
 	a, err := find(tx, req.Seq)
 	if err != nil {
 		return nil, err
 	}
-	if !a.made() {
+	if !a.isCreator() {
 		return nil, entity.Errorf(entity.Denied, "only the member who has made an album can change it")
 	}
 	if _, err := conversation.RequireSender(tx); err != nil {
@@ -167,7 +167,7 @@ func change(tx *entity.Tx, req *pb.ChangeAlbumRequest) (*pb.ChangeAlbumResponse,
 		}
 	}
 	if req.Title != nil {
-		content, err := titled(tx, *req.Title)
+		content, err := titleContent(tx, *req.Title)
 		if err != nil {
 			return nil, err
 		}
@@ -198,13 +198,13 @@ func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 // drop deletes the albums in a range. Their items follow in other Steps, and nobody sees them meanwhile.
 func drop(tx *entity.Tx, from, through uint64) {
 	albums.DeleteRange(tx, pb.AlbumSettingsKey{Seq: from}, pb.AlbumSettingsKey{Seq: through + 1})
-	pleas.DeleteRange(tx, pb.RemovalPleaKey{Seq: from}, pb.RemovalPleaKey{Seq: through + 1})
+	removalRequests.DeleteRange(tx, pb.RemovalPleaKey{Seq: from}, pb.RemovalPleaKey{Seq: through + 1})
 	tx.Continue(&pb.ClearAlbumsRequest{From: from, Through: through})
 }
 
 func clearPage(tx *entity.Tx, req *pb.ClearAlbumsRequest) (*pb.ClearAlbumsResponse, error) {
 	var refs []string
-	left := clearedAtOnce
+	left := clearBatch
 	for key, entry := range conversation.AlbumEntries.ScanRange(tx, pb.AlbumEntryKey{Seq: req.From}, pb.AlbumEntryKey{Seq: req.Through + 1}) {
 		if albums.Has(tx, pb.AlbumSettingsKey{Seq: key.Seq}) {
 			break // Not possible, unless the request is a mistake.

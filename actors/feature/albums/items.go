@@ -37,7 +37,7 @@ func add(tx *entity.Tx, req *pb.AddToAlbumRequest) (*pb.AddToAlbumResponse, erro
 		return nil, entity.Errorf(entity.Invalid, "add 1 to %d pictures or films at a time", conversation.MaxAlbumItemsPerCall)
 	case len(all)+n > maxItems:
 		return nil, entity.Errorf(entity.TooLarge, "an album has at most %d pictures and films; begin another one", maxItems)
-	case !a.made() && len(slices.DeleteFunc(all, func(one item) bool { return !a.IsUploader(one.AlbumEntry) }))+n > maxItemsOfGuest:
+	case !a.isCreator() && len(slices.DeleteFunc(all, func(one item) bool { return !a.IsUploader(one.AlbumEntry) }))+n > maxItemsOfGuest:
 		return nil, entity.Errorf(entity.TooLarge, "you can add at most %d pictures and films to the album of somebody else; begin one of your own", maxItemsOfGuest)
 	}
 	added, err := accept(tx, req.Seq, req.Items)
@@ -67,7 +67,7 @@ func (a album) mayAdd(v entity.Viewer) error {
 	switch {
 	case me == nil:
 		return entity.Errorf(entity.Denied, "only members can add to an album")
-	case !a.Shared && !a.made(), a.Moderates && !a.reader.CanSeeUser(a.post.By): // A moderator reads it past a block, but only to moderate it.
+	case !a.Shared && !a.isCreator(), a.Moderates && !a.reader.CanSeeUser(a.post.By): // A moderator reads it past a block, but only to moderate it.
 		return entity.Errorf(entity.Denied, "only whoever has made this album can add to it")
 	}
 	return cmp.Or(conversation.RequireRight(v, me, pb.Right_ADD_TO_ALBUMS), conversation.RequireNotDenied(v, me, pb.Right_SEND))
@@ -78,7 +78,7 @@ func accept(tx *entity.Tx, album uint64, given []*pb.Album_Item) ([]*pb.AlbumEnt
 	added, bare := make([]*pb.AlbumEntry, len(given)), make([]*pb.Album_Item, len(given))
 	for i, item := range given {
 		content := conversation.ContentOf(item)
-		added[i], bare[i] = &pb.AlbumEntry{Caption: conversation.PlainText(content)}, withoutWords(item)
+		added[i], bare[i] = &pb.AlbumEntry{Caption: conversation.PlainText(content)}, minimalItem(item)
 		if !conversation.IsFile(cmp.Or(item.GetImage().GetMedia(), item.GetVideo().GetMedia()).GetRef()) ||
 			item.GetVideo().GetPoster() != nil && !conversation.IsFile(item.GetVideo().Poster.GetMedia().GetRef()) {
 			return nil, entity.Errorf(entity.Invalid, "an item is a picture or a film that you have uploaded to this server")
@@ -108,8 +108,8 @@ func accept(tx *entity.Tx, album uint64, given []*pb.Album_Item) ([]*pb.AlbumEnt
 	return added, nil
 }
 
-// withoutWords returns only what the server cannot find out about an item, so that a row has a small bound.
-func withoutWords(item *pb.Album_Item) *pb.Album_Item {
+// minimalItem returns only what the server cannot find out about an item, so that a row has a small bound.
+func minimalItem(item *pb.Album_Item) *pb.Album_Item {
 	picture := func(of *pb.Image) *pb.Image { return &pb.Image{Media: &pb.Media{Ref: of.GetMedia().GetRef()}} }
 	given := item.GetVideo()
 	if given == nil {
@@ -212,14 +212,14 @@ func remove(tx *entity.Tx, req *pb.RemoveAlbumItemRequest) (*pb.RemoveAlbumItemR
 		if entry = seen; !a.mayRemove(entry) {
 			return nil, entity.Errorf(entity.Denied, "only whoever has added an item, the maker of the album and moderators can remove it; you can ask them to")
 		}
-		if !a.made() {
+		if !a.isCreator() {
 			conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_ALBUM_ITEM_REMOVED, UserId: conversation.Name(tx, entry.By), Seq: req.Seq})
 		}
 	}
 	if !theirs || entry.PleadedAt != 0 {
-		bar(tx, key, entry)
+		banFile(tx, key, entry)
 	}
-	takeOut(tx, key, entry, pb.RemovalPlea_REMOVED)
+	removeItem(tx, key, entry, pb.RemovalPlea_REMOVED)
 	return &pb.RemoveAlbumItemResponse{}, nil
 }
 
@@ -227,14 +227,14 @@ func remove(tx *entity.Tx, req *pb.RemoveAlbumItemRequest) (*pb.RemoveAlbumItemR
 func reported(tx *entity.Tx, req *pb.RemoveReportedRequest) error {
 	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
 	if entry, ok := conversation.AlbumEntries.Get(tx, key); ok {
-		bar(tx, key, entry)
-		takeOut(tx, key, entry, pb.RemovalPlea_REMOVED)
+		banFile(tx, key, entry)
+		removeItem(tx, key, entry, pb.RemovalPlea_REMOVED)
 	}
 	return nil
 }
 
-// bar keeps the file of an item out of its album from now on, also if it is uploaded again.
-func bar(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) {
+// banFile keeps the file of an item out of its album from now on, also if it is uploaded again.
+func banFile(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) {
 	if album := (pb.AlbumSettingsKey{Seq: key.Seq}); albums.Has(tx, album) {
 		row := albums.Edit(tx, album)
 		row.Barred = append(row.Barred[max(0, len(row.Barred)+1-maxItems):], entry.Fingerprint)
@@ -242,14 +242,14 @@ func bar(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) {
 	}
 }
 
-// takeOut deletes an item, and ends the pleas about it.
-func takeOut(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry, state pb.RemovalPlea_State) {
+// removeItem deletes an item, and ends the pleas about it.
+func removeItem(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry, state pb.RemovalPlea_State) {
 	conversation.ReserveFiles(tx, deleteEntry(tx, key, entry), true)
-	answer(tx, key, state)
+	resolveRequests(tx, key, state)
 }
 
 func (a album) mayRemove(entry *pb.AlbumEntry) bool {
-	return a.IsUploader(entry) || a.made() || a.Moderates
+	return a.IsUploader(entry) || a.isCreator() || a.Moderates
 }
 
 // banning lets the items of somebody go with their messages. If the ban is refused, so is this.
@@ -270,14 +270,14 @@ func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsRespon
 	var refs []string
 	last, looked, removed := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}, 0, 0
 	for key, entry := range conversation.AlbumEntries.ScanAfter(tx, nil, last) {
-		if looked++; looked > maxItems || removed == clearedAtOnce || removed > 0 && key.Seq != last.Seq {
+		if looked++; looked > maxItems || removed == clearBatch || removed > 0 && key.Seq != last.Seq {
 			next := &pb.SweepAlbumsRequest{Member: req.Member, Seq: last.Seq, ItemId: last.Id}
 			tx.TellAtAnonymous(entity.Key(nil).U32(req.Member), tx.Soon(), next) // A ban can be repeated.
 			break
 		}
 		if last = key; entry.By == req.Member {
 			refs, removed = append(refs, deleteEntry(tx, key, entry)...), removed+1
-			endPleas(tx, key, pb.RemovalPlea_REMOVED)
+			closeRequests(tx, key, pb.RemovalPlea_REMOVED)
 		}
 	}
 	if removed > 0 {

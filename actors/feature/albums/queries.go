@@ -17,10 +17,10 @@ const (
 	// previewItems is two rows of three. They are chosen among previewAmong items.
 	previewItems = 6
 	previewAmong = 12
-	// judgedAtOnce bounds the items of which one query asks who may see them. Each may take three of its query_asks.
-	judgedAtOnce = 60
-	// readAtOnce is the number of rows after which List takes no further album.
-	readAtOnce = 800
+	// maxVisibilityChecks bounds the items of which one query asks who may see them. Each may take three of its query_asks.
+	maxVisibilityChecks = 60
+	// readBatch is the number of rows after which List takes no further album.
+	readBatch = 800
 )
 
 func list(v *entity.View, req *pb.ListAlbumsRequest) (*pb.ListAlbumsResponse, error) {
@@ -55,7 +55,7 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListAlbumsRespon
 		if !ok {
 			continue
 		}
-		if len(resp.Albums) == limit || rows > readAtOnce || bytes > entity.MaxPageBytes/2 {
+		if len(resp.Albums) == limit || rows > readBatch || bytes > entity.MaxPageBytes/2 {
 			resp.Cursor = entity.Cursor(key.Seq + 1)
 			return
 		}
@@ -91,7 +91,7 @@ func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
 	all, others := a.rows(v), a.SeesOthers()
 	var shown []item
 	for _, one := range slices.Backward(all) {
-		if one.PleadedAt != 0 && a.answers(one.AlbumEntry) {
+		if one.PleadedAt != 0 && a.canResolve(one.AlbumEntry) {
 			view.Pleaded++
 		}
 		switch {
@@ -109,9 +109,9 @@ func (a album) view(v *entity.View) (view *pb.AlbumView, looked int) {
 		}
 	}
 	looked = len(all) + previewAmong
-	for key, plea := range pleas.Scan(v, pb.RemovalPleaBySeq(a.post.Seq)) {
-		if looked++; plea.UserId == v.Caller().User {
-			view.Pleas = append(view.Pleas, outcome(key.Id, plea, all))
+	for key, request := range removalRequests.Scan(v, pb.RemovalPleaBySeq(a.post.Seq)) {
+		if looked++; request.UserId == v.Caller().User {
+			view.Pleas = append(view.Pleas, outcome(key.Id, request, all))
 		}
 	}
 	return view, looked
@@ -128,8 +128,8 @@ func items(v *entity.View, req *pb.AlbumItemsRequest) (*pb.AlbumItemsResponse, e
 	}
 	resp, bytes := &pb.AlbumItemsResponse{}, 0
 	for key, entry := range conversation.AlbumEntries.ScanAfter(v, pb.AlbumEntryBySeq(req.Seq), pb.AlbumEntryKey{Seq: req.Seq, Id: after}) {
-		more := a.reader.QueryCount() < judgedAtOnce
-		if req.Pleaded && (entry.PleadedAt == 0 || !a.answers(entry)) || more && !a.Sees(entry) {
+		more := a.reader.QueryCount() < maxVisibilityChecks
+		if req.Pleaded && (entry.PleadedAt == 0 || !a.canResolve(entry)) || more && !a.Sees(entry) {
 			continue
 		}
 		if !more || len(resp.Items) == limit || bytes > entity.MaxPageBytes/2 {
@@ -147,8 +147,8 @@ func (a album) show(v *entity.View, one item) *pb.AlbumItemView {
 	view := &pb.AlbumItemView{
 		Id: one.id, Item: one.Item, Caption: one.Caption, By: conversation.Name(v, one.By), At: one.At, MayRemove: a.mayRemove(one.AlbumEntry),
 	}
-	if one.PleadedAt != 0 && a.answers(one.AlbumEntry) {
-		view.PleadedUntil, view.Hidden = v.CorrectedTime(one.PleadedAt).Add(pleaWait.Of(v)).UnixMilli(), one.Hidden
+	if one.PleadedAt != 0 && a.canResolve(one.AlbumEntry) {
+		view.PleadedUntil, view.Hidden = v.CorrectedTime(one.PleadedAt).Add(removalRequestTimeout.Of(v)).UnixMilli(), one.Hidden
 	}
 	return view
 }

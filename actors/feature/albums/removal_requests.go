@@ -14,23 +14,23 @@ import (
 // Nobody can check who is in a picture, and anybody can make accounts. So a plea is believed at once, but only a few
 // of them: the others wait for a person to decide.
 
-var pleaWait = entity.NewDuration("plea_wait", 7*24*time.Hour, entity.Setting[time.Duration]{Min: time.Hour, Max: 30 * 24 * time.Hour,
+var removalRequestTimeout = entity.NewDuration("plea_wait", 7*24*time.Hour, entity.Setting[time.Duration]{Min: time.Hour, Max: 30 * 24 * time.Hour,
 	About: "is how long somebody who wants a picture of them removed from an album waits for an answer. 7 d: most people look in once a week."})
 
 const (
-	// hiddenByOne bounds the items of an album that the pleas of one person hide, apart from those that somebody has then removed.
-	hiddenByOne = 5
-	// hiddenPart says that all pleas together hide or remove a quarter of an album, and at least one item. Of what
-	// one person has added they take a quarter, or hiddenByOne: otherwise a troll could pad an album to make its quarter larger.
-	hiddenPart = 4
-	// maxPleasOfOne bounds the pleas of one person in an album, and maxPleas those of all, which each reading scans: see makeRoom.
-	maxPleasOfOne = 30
-	maxPleas      = 300
+	// maxHiddenPerRequester bounds the items of an album that the pleas of one person hide, apart from those that somebody has then removed.
+	maxHiddenPerRequester = 5
+	// hiddenShareDivisor says that all pleas together hide or remove a quarter of an album, and at least one item. Of what
+	// one person has added they take a quarter, or maxHiddenPerRequester: otherwise a troll could pad an album to make its quarter larger.
+	hiddenShareDivisor = 4
+	// maxRequestsPerUser bounds the pleas of one person in an album, and maxRemovalRequests those of all, which each reading scans: see evictRequest.
+	maxRequestsPerUser = 30
+	maxRemovalRequests = 300
 )
 
-var pleas = entity.TableBy[pb.RemovalPleaKey]()
+var removalRequests = entity.TableBy[pb.RemovalPleaKey]()
 
-func plead(tx *entity.Tx, req *pb.PleadRequest) (*pb.PleadResponse, error) {
+func requestRemoval(tx *entity.Tx, req *pb.PleadRequest) (*pb.PleadResponse, error) {
 	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
 	a, entry, err := findItem(tx, key)
 	if err != nil {
@@ -40,43 +40,43 @@ func plead(tx *entity.Tx, req *pb.PleadRequest) (*pb.PleadResponse, error) {
 	switch {
 	case a.mayRemove(entry):
 		return nil, entity.Errorf(entity.Invalid, "you can remove this item yourself")
-	case pleas.Has(tx, mine):
+	case removalRequests.Has(tx, mine):
 		return nil, entity.Errorf(entity.Conflict, "you have asked for this already; if the picture is still there, report it")
 	}
-	hides, err := a.believes(tx, entry)
+	hides, err := a.hidesImmediately(tx, entry)
 	if err != nil {
 		return nil, err
 	}
-	plea := &pb.RemovalPlea{At: tx.Now().UnixMilli(), Hid: hides, UserId: tx.Caller().User}
-	pleas.Put(tx, mine, plea)
+	request := &pb.RemovalPlea{At: tx.Now().UnixMilli(), Hid: hides, UserId: tx.Caller().User}
+	removalRequests.Put(tx, mine, request)
 	tx.Tell(tx.Caller().Ref(), &pb.PleadedRequest{ConversationId: tx.Self().ID})
 	if hides || entry.PleadedAt == 0 { // Whoever answers has the whole time to do so.
 		entry = entry.CloneVT()
-		entry.PleadedAt, entry.Hidden = plea.At, hides
+		entry.PleadedAt, entry.Hidden = request.At, hides
 		conversation.AlbumEntries.Put(tx, key, entry)
-		tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(pleaWait.Of(tx)), &pb.PleasLapseRequest{Seq: key.Seq, ItemId: key.Id})
-		for _, id := range a.answerers(tx, entry) {
+		tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(removalRequestTimeout.Of(tx)), &pb.PleasLapseRequest{Seq: key.Seq, ItemId: key.Id})
+		for _, id := range a.resolvers(tx, entry) {
 			notify(tx, id, key.Seq, pb.PostNotice_PLEADED)
 		}
 		tx.EmitAnonymous(&pb.AlbumChanged{Seq: key.Seq})
 	}
-	return &pb.PleadResponse{Plea: &pb.OwnPlea{ItemId: key.Id, At: plea.At, Hidden: hides}}, nil
+	return &pb.PleadResponse{Plea: &pb.OwnPlea{ItemId: key.Id, At: request.At, Hidden: hides}}, nil
 }
 
-// believes reports whether one more plea of the caller hides its item.
-func (a album) believes(tx *entity.Tx, entry *pb.AlbumEntry) (bool, error) {
+// hidesImmediately reports whether one more plea of the caller hides its item.
+func (a album) hidesImmediately(tx *entity.Tx, entry *pb.AlbumEntry) (bool, error) {
 	all, theirs, hid := 0, 0, 0
-	for key, plea := range pleas.Scan(tx, pb.RemovalPleaBySeq(a.post.Seq)) {
+	for key, request := range removalRequests.Scan(tx, pb.RemovalPleaBySeq(a.post.Seq)) {
 		if all++; key.User == tx.Caller().Number {
-			if theirs++; plea.Hid && plea.State != pb.RemovalPlea_REMOVED {
+			if theirs++; request.Hid && request.State != pb.RemovalPlea_REMOVED {
 				hid++
 			}
 		}
 	}
-	if theirs >= maxPleasOfOne || all >= maxPleas && !a.makeRoom(tx, theirs) {
+	if theirs >= maxRequestsPerUser || all >= maxRemovalRequests && !a.evictRequest(tx, theirs) {
 		return false, entity.Errorf(entity.TooLarge, "there are too many requests about this album; report it to the moderators instead")
 	}
-	var whole, uploader loss
+	var whole, uploader hiddenShare
 	count := func(by uint32, gone bool) {
 		if whole.count(gone); by == entry.By {
 			uploader.count(gone)
@@ -88,16 +88,16 @@ func (a album) believes(tx *entity.Tx, entry *pb.AlbumEntry) (bool, error) {
 	for _, by := range a.Lapsed {
 		count(by, true)
 	}
-	return hid < hiddenByOne && whole.mayGrow(1) && uploader.mayGrow(hiddenByOne), nil
+	return hid < maxHiddenPerRequester && whole.mayGrow(1) && uploader.mayGrow(maxHiddenPerRequester), nil
 }
 
-// makeRoom deletes a plea of whoever has most, if that leaves them more than the caller has, and reports whether it has. So
-// a few accounts cannot use up an album. A plea that has hidden something stays, because it counts against hiddenByOne.
-func (a album) makeRoom(tx *entity.Tx, ofCaller int) bool {
+// evictRequest deletes a plea of whoever has most, if that leaves them more than the caller has, and reports whether it has. So
+// a few accounts cannot use up an album. A plea that has hidden something stays, because it counts against maxHiddenPerRequester.
+func (a album) evictRequest(tx *entity.Tx, ofCaller int) bool {
 	var spare []pb.RemovalPleaKey
 	of := map[uint64]int{}
-	for key, plea := range pleas.Scan(tx, pb.RemovalPleaBySeq(a.post.Seq)) {
-		if of[key.User]++; !plea.Hid || plea.State == pb.RemovalPlea_REMOVED {
+	for key, request := range removalRequests.Scan(tx, pb.RemovalPleaBySeq(a.post.Seq)) {
+		if of[key.User]++; !request.Hid || request.State == pb.RemovalPlea_REMOVED {
 			spare = append(spare, key)
 		}
 	}
@@ -108,26 +108,26 @@ func (a album) makeRoom(tx *entity.Tx, ofCaller int) bool {
 	if of[goes.User] <= ofCaller+1 {
 		return false
 	}
-	pleas.Delete(tx, goes)
+	removalRequests.Delete(tx, goes)
 	return true
 }
 
-// A loss says how many of some items pleas have hidden or removed.
-type loss struct{ all, gone int }
+// A hiddenShare says how many of some items pleas have hidden or removed.
+type hiddenShare struct{ all, gone int }
 
-func (l *loss) count(gone bool) {
+func (l *hiddenShare) count(gone bool) {
 	if l.all++; gone {
 		l.gone++
 	}
 }
 
-func (l *loss) mayGrow(least int) bool { return l.gone < max(least, l.all/hiddenPart) }
+func (l *hiddenShare) mayGrow(least int) bool { return l.gone < max(least, l.all/hiddenShareDivisor) }
 
-// answers reports whether the caller can answer a plea about an item.
-func (a album) answers(entry *pb.AlbumEntry) bool { return a.IsUploader(entry) || a.Moderates }
+// canResolve reports whether the caller can answer a plea about an item.
+func (a album) canResolve(entry *pb.AlbumEntry) bool { return a.IsUploader(entry) || a.Moderates }
 
-// answerers returns the user ids of those who are told of a plea.
-func (a album) answerers(tx *entity.Tx, entry *pb.AlbumEntry) []string {
+// resolvers returns the user ids of those who are told of a plea.
+func (a album) resolvers(tx *entity.Tx, entry *pb.AlbumEntry) []string {
 	they := []string{conversation.Name(tx, entry.By)}
 	if conversation.IsRestrictedPost(tx, a.post.Seq) { // It has no moderators.
 		return they
@@ -145,8 +145,8 @@ func notify(tx *entity.Tx, userID string, seq uint64, why pb.PostNotice_Why) {
 	conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: userID, Seq: seq, Why: why})
 }
 
-// pleaded runs on whoever has pleaded, who need not be a member.
-func pleaded(tx *entity.Tx, req *pb.PleadedRequest) (*pb.PleadedResponse, error) {
+// noteRemovalRequest runs on whoever has pleaded, who need not be a member.
+func noteRemovalRequest(tx *entity.Tx, req *pb.PleadedRequest) (*pb.PleadedResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
@@ -160,72 +160,72 @@ func keep(tx *entity.Tx, req *pb.KeepAlbumItemRequest) (*pb.KeepAlbumItemRespons
 	switch {
 	case err != nil:
 		return nil, err
-	case !a.answers(entry):
+	case !a.canResolve(entry):
 		return nil, entity.Errorf(entity.Denied, "only whoever has added an item and moderators can decide to keep it")
 	case entry.PleadedAt != 0:
 		tx.CancelTimer(key.AppendTo(nil), &pb.PleasLapseRequest{})
-		showAgain(tx, key)
-		answer(tx, key, pb.RemovalPlea_KEPT)
+		unhide(tx, key)
+		resolveRequests(tx, key, pb.RemovalPlea_KEPT)
 	}
 	return &pb.KeepAlbumItemResponse{}, nil
 }
 
-func showAgain(tx *entity.Tx, key pb.AlbumEntryKey) {
+func unhide(tx *entity.Tx, key pb.AlbumEntryKey) {
 	entry := conversation.AlbumEntries.Edit(tx, key)
 	entry.PleadedAt, entry.Hidden = 0, false
 	conversation.AlbumEntries.Put(tx, key, entry)
 }
 
-// answer ends the pleas about an item that has changed, and tells everybody.
-func answer(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalPlea_State) {
-	endPleas(tx, item, state)
+// resolveRequests ends the pleas about an item that has changed, and tells everybody.
+func resolveRequests(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalPlea_State) {
+	closeRequests(tx, item, state)
 	tx.EmitAnonymous(&pb.AlbumChanged{Seq: item.Seq})
 }
 
-func endPleas(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalPlea_State) {
-	for key, plea := range pleasAbout(tx, item) {
-		if plea.State == pb.RemovalPlea_WAITING {
-			plea = plea.CloneVT()
-			plea.State = state
-			pleas.Put(tx, key, plea)
-			notify(tx, plea.UserId, item.Seq, pb.PostNotice_PLEA_ANSWERED)
+func closeRequests(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalPlea_State) {
+	for key, request := range requestsFor(tx, item) {
+		if request.State == pb.RemovalPlea_WAITING {
+			request = request.CloneVT()
+			request.State = state
+			removalRequests.Put(tx, key, request)
+			notify(tx, request.UserId, item.Seq, pb.PostNotice_PLEA_ANSWERED)
 		}
 	}
 }
 
-func pleasAbout(v entity.Viewer, item pb.AlbumEntryKey) iter.Seq2[pb.RemovalPleaKey, *pb.RemovalPlea] {
-	return pleas.ScanRange(v, pb.RemovalPleaKey{Seq: item.Seq, Id: item.Id}, pb.RemovalPleaKey{Seq: item.Seq, Id: item.Id + 1})
+func requestsFor(v entity.Viewer, item pb.AlbumEntryKey) iter.Seq2[pb.RemovalPleaKey, *pb.RemovalPlea] {
+	return removalRequests.ScanRange(v, pb.RemovalPleaKey{Seq: item.Seq, Id: item.Id}, pb.RemovalPleaKey{Seq: item.Seq, Id: item.Id + 1})
 }
 
-func lapse(tx *entity.Tx, req *pb.PleasLapseRequest) (*pb.PleasLapseResponse, error) {
+func expireRemovalRequests(tx *entity.Tx, req *pb.PleasLapseRequest) (*pb.PleasLapseResponse, error) {
 	key, album := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}, pb.AlbumSettingsKey{Seq: req.Seq}
 	entry, ok := conversation.AlbumEntries.Get(tx, key)
-	switch end := tx.CorrectedTime(entry.GetPleadedAt()).Add(pleaWait.Of(tx)); {
+	switch end := tx.CorrectedTime(entry.GetPleadedAt()).Add(removalRequestTimeout.Of(tx)); {
 	case !albums.Has(tx, album) || ok && entry.PleadedAt == 0:
 	case !ok: // Whoever has added it was erased.
-		answer(tx, key, pb.RemovalPlea_REMOVED)
+		resolveRequests(tx, key, pb.RemovalPlea_REMOVED)
 	case end.After(tx.Now()) && entry.PleadedAt <= tx.Now().UnixMilli(): // The timer has run early.
 		tx.TellAtAnonymous(key.AppendTo(nil), end, req)
 	case entry.Hidden:
 		row := albums.Edit(tx, album)
 		row.Lapsed = append(row.Lapsed, entry.By)
 		albums.Put(tx, album, row)
-		bar(tx, key, entry)
-		takeOut(tx, key, entry, pb.RemovalPlea_LAPSED)
+		banFile(tx, key, entry)
+		removeItem(tx, key, entry, pb.RemovalPlea_LAPSED)
 	default:
-		showAgain(tx, key)
-		answer(tx, key, pb.RemovalPlea_UNANSWERED)
+		unhide(tx, key)
+		resolveRequests(tx, key, pb.RemovalPlea_UNANSWERED)
 	}
 	return &pb.PleasLapseResponse{}, nil
 }
 
 // outcome returns a plea for the person who has made it. The item may have gone in another way since.
-func outcome(id uint64, plea *pb.RemovalPlea, all []item) *pb.OwnPlea {
-	own := &pb.OwnPlea{ItemId: id, State: plea.State, At: plea.At}
+func outcome(id uint64, request *pb.RemovalPlea, all []item) *pb.OwnPlea {
+	own := &pb.OwnPlea{ItemId: id, State: request.State, At: request.At}
 	switch i := slices.IndexFunc(all, func(one item) bool { return one.id == id }); {
 	case i >= 0:
-		own.Hidden = plea.State == pb.RemovalPlea_WAITING && all[i].Hidden
-	case plea.State != pb.RemovalPlea_LAPSED:
+		own.Hidden = request.State == pb.RemovalPlea_WAITING && all[i].Hidden
+	case request.State != pb.RemovalPlea_LAPSED:
 		own.State = pb.RemovalPlea_REMOVED
 	}
 	return own

@@ -23,7 +23,7 @@ const (
 
 func waiting(v *entity.View, _ *pb.WaitingAnswersRequest) (*pb.WaitingAnswersResponse, error) {
 	resp := &pb.WaitingAnswersResponse{}
-	for key := range open.Scan(v, nil) {
+	for key := range openAnswers.Scan(v, nil) {
 		resp.Questions = append(resp.Questions, key.Seq)
 	}
 	return resp, nil
@@ -31,7 +31,7 @@ func waiting(v *entity.View, _ *pb.WaitingAnswersRequest) (*pb.WaitingAnswersRes
 
 // ended finds the answer among the latest messages.
 func ended(v *entity.View, req *pb.AnswerEndingRequest) (*pb.AnswerEndingResponse, error) {
-	if open.Has(v, pb.OpenAnswerKey{Seq: req.Question}) {
+	if openAnswers.Has(v, pb.OpenAnswerKey{Seq: req.Question}) {
 		return &pb.AnswerEndingResponse{}, nil
 	}
 	resp, looked := &pb.AnswerEndingResponse{Ending: pb.Generated_DROPPED}, 0
@@ -41,21 +41,21 @@ func ended(v *entity.View, req *pb.AnswerEndingRequest) (*pb.AnswerEndingRespons
 			return false
 		}
 		looked++
-		return e.Seq > req.Question && looked < usualLooked
+		return e.Seq > req.Question && looked < defaultScanned
 	})
 	return resp, nil
 }
 
 func begin(tx *entity.Tx, req *pb.BeginAnswerRequest) (*pb.BeginAnswerResponse, error) {
 	key := pb.OpenAnswerKey{Seq: req.Question}
-	if !wanted(tx, req.Question) {
+	if !checkOpen(tx, req.Question) {
 		return &pb.BeginAnswerResponse{}, nil
 	}
 	if conversation.PlainText(tx.Event(req.Question).Body.(*pb.MessageSent).Content) == "" {
 		end(tx, req.Question, pb.Generated_NO_TEXT)
 		return &pb.BeginAnswerResponse{}, nil
 	}
-	a := open.Edit(tx, key)
+	a := openAnswers.Edit(tx, key)
 	if a.Attempt == maxAttempts {
 		end(tx, req.Question, pb.Generated_FAILED)
 		return &pb.BeginAnswerResponse{}, nil
@@ -65,16 +65,16 @@ func begin(tx *entity.Tx, req *pb.BeginAnswerRequest) (*pb.BeginAnswerResponse, 
 		tx.AsAssistant(a.Assistant, func() { tx.Signal(&pb.AnswerPiece{Question: req.Question, Attempt: a.Attempt + 1}) })
 	}
 	a.Attempt, a.Length, a.Bytes, a.LastPart, a.GrownAt = a.Attempt+1, 0, 0, 0, tx.Now().UnixMilli()
-	open.Put(tx, key, a)
+	openAnswers.Put(tx, key, a)
 	return &pb.BeginAnswerResponse{
 		Attempt: a.Attempt, Last: a.Attempt == maxAttempts, Assistant: a.Assistant, Asker: conversation.Name(tx, a.Asker),
 		InGroup: conversation.Of(tx).Type == pb.Conversation_GROUP,
 	}, nil
 }
 
-// wanted reports whether an answer is open. It closes one whose asker has gone, or whose assistant may not write any more.
-func wanted(tx *entity.Tx, question uint64) bool {
-	a, ok := open.Get(tx, pb.OpenAnswerKey{Seq: question})
+// checkOpen reports whether an answer is open. It closes one whose asker has gone, or whose assistant may not write any more.
+func checkOpen(tx *entity.Tx, question uint64) bool {
+	a, ok := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: question})
 	if !ok {
 		return false
 	}
@@ -88,16 +88,16 @@ func wanted(tx *entity.Tx, question uint64) bool {
 }
 
 func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, error) {
-	if !wanted(tx, req.Question) {
+	if !checkOpen(tx, req.Question) {
 		return &pb.WriteAnswerResponse{Over: true}, nil
 	}
-	a, ending := open.Edit(tx, pb.OpenAnswerKey{Seq: req.Question}), req.Ending
+	a, ending := openAnswers.Edit(tx, pb.OpenAnswerKey{Seq: req.Question}), req.Ending
 	if a.Attempt != req.Attempt || a.Attempt == 0 {
 		return &pb.WriteAnswerResponse{Over: true}, nil
 	}
 	if req.Care && !a.Care && conversation.Of(tx).Type != pb.Conversation_GROUP {
 		a.Care = true
-		open.Put(tx, pb.OpenAnswerKey{Seq: req.Question}, a.CloneVT())
+		openAnswers.Put(tx, pb.OpenAnswerKey{Seq: req.Question}, a.CloneVT())
 	}
 	if r := req.Receipt.CloneVT(); r != nil {
 		r.Asker, r.Authors = a.Asker, conversation.DedupAuthors(r.Authors)
@@ -116,7 +116,7 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 				tx.Signal(&pb.AnswerPiece{Question: req.Question, Attempt: a.Attempt, Offset: a.Length, Text: piece})
 			}
 		})
-		grow(tx, req.Question, a, piece)
+		appendChunk(tx, req.Question, a, piece)
 	}
 	if ending != pb.Generated_ENDING_UNSPECIFIED {
 		end(tx, req.Question, ending)
@@ -124,13 +124,13 @@ func write(tx *entity.Tx, req *pb.WriteAnswerRequest) (*pb.WriteAnswerResponse, 
 	return &pb.WriteAnswerResponse{Over: ending != req.Ending}, nil
 }
 
-// grow stores a piece. It changes the row of the answer.
-func grow(tx *entity.Tx, question uint64, a *pb.OpenAnswer, piece string) {
+// appendChunk stores a piece. It changes the row of the answer.
+func appendChunk(tx *entity.Tx, question uint64, a *pb.OpenAnswer, piece string) {
 	key := pb.AnswerPartKey{Seq: question, Offset: a.LastPart}
 	last, _ := parts.Get(tx, key)
 	a.LastPart = store(tx, key, last.GetText()+piece, 0)
 	a.Length, a.Bytes, a.GrownAt = a.Length+uint32(conversation.UTF16Units(piece)), a.Bytes+uint32(len(piece)), tx.Now().UnixMilli()
-	open.Put(tx, pb.OpenAnswerKey{Seq: question}, a)
+	openAnswers.Put(tx, pb.OpenAnswerKey{Seq: question}, a)
 }
 
 // store writes a text as parts from a key on, and returns the offset of the last one.
@@ -149,17 +149,17 @@ func stop(tx *entity.Tx, req *pb.StopAnswerRequest) (*pb.StopAnswerResponse, err
 	if err != nil {
 		return nil, err
 	}
-	if a, ok := open.Get(tx, pb.OpenAnswerKey{Seq: req.Question}); ok && a.Asker != me.Number && !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES) {
+	if a, ok := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: req.Question}); ok && a.Asker != me.Number && !conversation.Can(tx, me, pb.Right_DELETE_MESSAGES) {
 		return nil, entity.Errorf(entity.Denied, "only the person who has asked and admins can stop an answer")
 	}
-	if !wanted(tx, req.Question) {
+	if !checkOpen(tx, req.Question) {
 		return &pb.StopAnswerResponse{}, nil
 	}
 	return &pb.StopAnswerResponse{Seq: end(tx, req.Question, pb.Generated_STOPPED)}, nil
 }
 
 func cut(tx *entity.Tx, req *pb.CutAnswerRequest) (*pb.CutAnswerResponse, error) {
-	if wanted(tx, req.Question) {
+	if checkOpen(tx, req.Question) {
 		end(tx, req.Question, pb.Generated_WITHDRAWN)
 	}
 	return &pb.CutAnswerResponse{}, nil
@@ -167,22 +167,22 @@ func cut(tx *entity.Tx, req *pb.CutAnswerRequest) (*pb.CutAnswerResponse, error)
 
 // nudge makes an answer end whatever happens to the follower: after a crash, it gets the question again.
 func nudge(tx *entity.Tx, req *pb.NudgeAnswerRequest) (*pb.NudgeAnswerResponse, error) {
-	if !wanted(tx, req.Question) {
+	if !checkOpen(tx, req.Question) {
 		return &pb.NudgeAnswerResponse{}, nil
 	}
-	a, _ := open.Get(tx, pb.OpenAnswerKey{Seq: req.Question})
+	a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: req.Question})
 	since := func(at int64) time.Duration { return tx.Now().Sub(time.UnixMilli(at)).Abs() } // The clock may have been ahead.
-	grows, overdue := since(a.GrownAt) < nudgeEvery/2, since(a.AskedAt) >= maxAnswerTime*time.Duration(max(1, tx.Policy().ClockSpeed))
+	grows, overdue := since(a.GrownAt) < retryInterval/2, since(a.AskedAt) >= maxAnswerTime*time.Duration(max(1, tx.Policy().ClockSpeed))
 	switch {
 	case overdue && grows:
 		end(tx, req.Question, pb.Generated_TOO_LONG)
 	case overdue || tx.Policy().Assistant(a.Assistant) == nil:
 		end(tx, req.Question, pb.Generated_FAILED)
 	case grows:
-		nudgeLater(tx, req.Question)
+		scheduleRetry(tx, req.Question)
 	default:
 		tx.EmitAnonymous(&pb.AnswerAwaited{Question: req.Question, Assistant: a.Assistant})
-		nudgeLater(tx, req.Question)
+		scheduleRetry(tx, req.Question)
 	}
 	return &pb.NudgeAnswerResponse{}, nil
 }
@@ -191,7 +191,7 @@ func keepsText(ending pb.Generated_Ending) bool { return ending <= pb.Generated_
 
 // end makes a message of an answer that is wanted, and returns its seq.
 func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64) {
-	a, _ := open.Get(tx, pb.OpenAnswerKey{Seq: question})
+	a, _ := openAnswers.Get(tx, pb.OpenAnswerKey{Seq: question})
 	asked, whole := tx.Event(question), ""
 	if keepsText(ending) && conversation.KeepsLonger(tx, asked.Body.(*pb.MessageSent).AutoDeleteSeconds) {
 		ending = pb.Generated_WITHDRAWN // It may repeat its question, which was meant to disappear.
@@ -202,7 +202,7 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	label, shown := labelOf(tx, question, a.Assistant, ending), conversation.TruncateText(tx, whole)
 	label.More, label.Care = len(shown) < len(whole), a.Care
 	if label.Notice = strings.TrimSpace(shown) == ""; label.Notice {
-		shown, label.More = sentence(label.Ending), false
+		shown, label.More = fallbackText(label.Ending), false
 	}
 	message := &pb.MessageSent{Content: pb.TextContent(shown), ReplyTo: question, Generated: label}
 	if conversation.AllMayRead(tx, question) {
@@ -211,7 +211,7 @@ func end(tx *entity.Tx, question uint64, ending pb.Generated_Ending) (seq uint64
 	tx.AsAssistant(a.Assistant, func() {
 		if !mayWrite(tx, a, shown) || !mayWrite(tx, a, whole) {
 			label.Ending, label.Notice, label.More = pb.Generated_BLOCKED, true, false
-			message.Content.GetText().Text = sentence(label.Ending)
+			message.Content.GetText().Text = fallbackText(label.Ending)
 		}
 		seq = conversation.Send(tx, message)
 	})
@@ -259,15 +259,15 @@ func labelOf(tx *entity.Tx, question uint64, assistant string, ending pb.Generat
 func closeAnswer(tx *entity.Tx, question, answer uint64) {
 	key := pb.OpenAnswerKey{Seq: question}
 	if !tx.Mutant(mutant.AnswerEndsTwice) {
-		open.Delete(tx, key)
+		openAnswers.Delete(tx, key)
 	}
 	forget(tx, question)
 	tx.CancelTimer(key.AppendTo(nil), &pb.NudgeAnswerRequest{})
 	tx.EmitAnonymous(&pb.AnswerEnded{Question: question, Answer: answer})
 }
 
-// sentence is the text of an answer that has none. Clients that know the ending say it in the person's language.
-func sentence(ending pb.Generated_Ending) string {
+// fallbackText is the text of an answer that has none. Clients that know the ending say it in the person's language.
+func fallbackText(ending pb.Generated_Ending) string {
 	switch ending {
 	case pb.Generated_STOPPED:
 		return "This answer was stopped."

@@ -66,14 +66,14 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 }, SimHints: entity.SimHints{Values: map[string][]string{"assistant": {entity.AssistantPrefix + "ask"}}}}
 
 var (
-	asking    = entity.NewPurpose("assistants", 1, "to send your questions, and what you let an assistant read, to its model", hired{})
-	improving = entity.NewPurpose("improve_assistants", 1, "to keep the texts of your questions and of the answers, so that assistants can be improved", hired{})
+	askPurpose     = entity.NewPurpose("assistants", 1, "to send your questions, and what you let an assistant read, to its model", hasAssistants{})
+	improvePurpose = entity.NewPurpose("improve_assistants", 1, "to keep the texts of your questions and of the answers, so that assistants can be improved", hasAssistants{})
 )
 
-// hired is the entity.Requirement of having an assistant.
-type hired struct{}
+// hasAssistants is the entity.Requirement of having an assistant.
+type hasAssistants struct{}
 
-func (hired) Of(g entity.Provider) bool { return len(g.Policy().Assistants) > 0 }
+func (hasAssistants) Of(g entity.Provider) bool { return len(g.Policy().Assistants) > 0 }
 
 var (
 	questionsPerDay = entity.NewInt("assistant_questions_per_day", 50, entity.Setting[int]{Unit: "questions", Min: 1, Max: 1_000_000,
@@ -81,7 +81,7 @@ var (
 		About:    "bounds how often one person can ask assistants in a day, also through the AI API. 50: each question costs the operator money."})
 	minorQuestionsPerDay = entity.NewInt("assistant_questions_per_day_of_minors", 20, entity.Setting[int]{Unit: "questions", Min: 0, Max: 1_000_000,
 		About: "is the same for minors, if it is less; 0: they cannot ask."})
-	recordLife = entity.NewDuration("assistant_record_life", 180*day, entity.Setting[time.Duration]{Min: day, Max: 1094 * day,
+	recordTTL = entity.NewDuration("assistant_record_life", 180*day, entity.Setting[time.Duration]{Min: day, Max: 1094 * day,
 		Profiles: map[string]time.Duration{"baba": 89 * day},
 		About:    "is how long the record of a question to an assistant is kept: when, which model, what kinds of data, how it ended. 180 d; baba promises less than 90 d."})
 )
@@ -93,7 +93,7 @@ func list(v *entity.View, _ *pb.ListAssistantsRequest) (*pb.ListAssistantsRespon
 		return nil, err
 	}
 	return &pb.ListAssistantsResponse{
-		Assistants: v.Policy().Assistants, Agreed: user.Consented(v, asking),
-		QuestionsPerDay: uint32(rationOf(v)), QuestionsLeft: uint32(questionsLeft(v)), RecordDays: uint32(recordLife.Of(v) / day),
+		Assistants: v.Policy().Assistants, Agreed: user.Consented(v, askPurpose),
+		QuestionsPerDay: uint32(dailyQuota(v)), QuestionsLeft: uint32(questionsLeft(v)), RecordDays: uint32(recordTTL.Of(v) / day),
 	}, nil
 }

@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// usualReadBytes and maxReadBytes bound the text that one Read returns, and maxPassageBytes that of one message in it.
-	usualReadBytes, maxReadBytes, maxPassageBytes = 32 << 10, 512 << 10, 4 << 10
-	// usualLooked bounds the messages at which one Read or Talk looks, and maxLooked those of a Read that wants more.
-	usualLooked, maxLooked = 300, 500
+	// defaultReadBytes and maxReadBytes bound the text that one Read returns, and maxPassageBytes that of one message in it.
+	defaultReadBytes, maxReadBytes, maxPassageBytes = 32 << 10, 512 << 10, 4 << 10
+	// defaultScanned bounds the messages at which one Read or Talk looks, and maxScanned those of a Read that wants more.
+	defaultScanned, maxScanned = 300, 500
 	// maxThreads bounds the posts whose comments one Read looks at, and maxComments those of each. maxEffort bounds the comments
 	// of all, together with the people who are asked, so that the queries stay far below query_asks.
 	maxThreads, maxComments, maxEffort = 100, 100, 800
@@ -25,8 +25,8 @@ const (
 	maxTurns, maxTalkBytes = 10, 16 << 10
 )
 
-// A said is a message that the caller may read.
-type said struct {
+// A visibleMessage is a message that the caller may read.
+type visibleMessage struct {
 	*entity.Event
 	sent *pb.MessageSent
 }
@@ -43,43 +43,43 @@ func talk(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
 	case e.By != v.Caller().User || question.Forwarded != nil || conversation.PlainText(question.Content) == "":
 		return nil, entity.Errorf(entity.NotFound, "there is no message %d", req.Question)
 	}
-	outlet := conversation.NewEgressFilter(v)
+	egress := conversation.NewEgressFilter(v)
 	resp := &pb.TalkResponse{
-		Question: outlet.RedactedText(question.Content), Fleeting: outlet.CheckRetention(e.Seq, question) != nil, Caption: question.Content.GetText() == nil,
+		Question: egress.RedactedText(question.Content), Fleeting: egress.CheckRetention(e.Seq, question) != nil, Caption: question.Content.GetText() == nil,
 	}
 	if conversation.Of(v).Type == pb.Conversation_GROUP {
 		resp.ReplyTo = question.ReplyTo
 		return resp, nil
 	}
-	var talked []said
-	earlier, _ := latest(v, req.Question, 0, usualLooked)
+	var talked []visibleMessage
+	earlier, _ := latest(v, req.Question, 0, defaultScanned)
 	fresh := true // Only forwarded messages have come since.
 	for _, s := range earlier {
 		switch fresh = fresh && s.sent.Forwarded != nil; {
-		case s.sent.Forwarded != nil && (!fresh || len(resp.Forwarded) == maxTurns), outlet.Check(s.Event, s.sent) != nil:
+		case s.sent.Forwarded != nil && (!fresh || len(resp.Forwarded) == maxTurns), egress.Check(s.Event, s.sent) != nil:
 		case s.sent.Forwarded == nil:
 			talked = append(talked, s)
 		default:
-			resp.Forwarded = slices.Insert(resp.Forwarded, 0, worded(outlet, s))
-			resp.Authors = append(resp.Authors, outlet.Authors(s.Event, s.sent)...)
+			resp.Forwarded = slices.Insert(resp.Forwarded, 0, passageText(egress, s))
+			resp.Authors = append(resp.Authors, egress.Authors(s.Event, s.sent)...)
 		}
 	}
-	resp.Turns = turns(v, outlet, talked)
+	resp.Turns = turns(v, egress, talked)
 	return resp, nil
 }
 
 // turns pairs the answers among some messages, which come the latest first, with their questions.
-func turns(v *entity.View, outlet *conversation.EgressFilter, talked []said) (all []*pb.TalkTurn) {
+func turns(v *entity.View, egress *conversation.EgressFilter, talked []visibleMessage) (all []*pb.TalkTurn) {
 	room := maxTalkBytes
 	for _, answer := range talked {
 		label := answer.sent.Generated
-		i := slices.IndexFunc(talked, func(s said) bool { return s.Seq == answer.sent.ReplyTo })
+		i := slices.IndexFunc(talked, func(s visibleMessage) bool { return s.Seq == answer.sent.ReplyTo })
 		if label == nil || label.Notice || i < 0 || talked[i].sent.Edited != 0 {
 			continue
 		}
 		r, _ := receipts.Get(v, pb.AnswerReceiptKey{Seq: answer.Seq})
 		turn := &pb.TalkTurn{
-			Question: outlet.RedactedText(talked[i].sent.Content), Answer: conversation.PlainText(answer.sent.Content),
+			Question: egress.RedactedText(talked[i].sent.Content), Answer: conversation.PlainText(answer.sent.Content),
 			Grants: r.GetGrants(), Forwarded: r.GetForwarded(), Authors: r.GetAuthors(),
 		}
 		if room -= len(turn.Question) + len(turn.Answer); room < 0 || len(all) == maxTurns {
@@ -103,20 +103,20 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 	}
 	switch {
 	case visits:
-		pass(v, nil, req, public(v, req.Seqs), resp)
+		addPassages(v, nil, req, public(v, req.Seqs), resp)
 	case len(req.Seqs) > 0:
-		pass(v, me, req, chosen(v, req.Seqs), resp)
+		addPassages(v, me, req, chosen(v, req.Seqs), resp)
 	case req.Comments:
 		readComments(v, req, below, resp)
 	case conversation.IsThread(v):
 		found, looked := latest(v, below, req.Since, maxComments)
 		resp.Partial = looked > maxComments
-		resp.Effort = uint32(looked + pass(v, me, req, found, resp))
+		resp.Effort = uint32(looked + addPassages(v, me, req, found, resp))
 	default:
-		most := max(usualLooked, roomOf(req).messages)
+		most := max(defaultScanned, budgetOf(req).messages)
 		found, looked := latest(v, below, req.Since, most)
-		resp.Partial, resp.Discussed = looked > most, discussed(v, below)
-		pass(v, me, req, found, resp)
+		resp.Partial, resp.Discussed = looked > most, hasComments(v, below)
+		addPassages(v, me, req, found, resp)
 	}
 	slices.Reverse(resp.Passages)
 	if _, here := conversation.Member(v, v.Caller().User); here && len(resp.Passages) > 0 { // It may have been renamed since they have left.
@@ -125,45 +125,45 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 	return resp, nil
 }
 
-// A room is what a reply can still take.
-type room struct{ messages, bytes int }
+// A replyBudget is what a reply can still take.
+type replyBudget struct{ messages, bytes int }
 
-func roomOf(req *pb.ReadPassagesRequest) room {
-	return room{int(min(cmp.Or(req.Most, usualLooked), maxLooked)), int(min(cmp.Or(req.Bytes, usualReadBytes), maxReadBytes))}
+func budgetOf(req *pb.ReadPassagesRequest) replyBudget {
+	return replyBudget{int(min(cmp.Or(req.Most, defaultScanned), maxScanned)), int(min(cmp.Or(req.Bytes, defaultReadBytes), maxReadBytes))}
 }
 
-// takes reports whether there was room for one more text.
-func (r *room) takes(text string) bool {
+// take reports whether there was room for one more text.
+func (r *replyBudget) take(text string) bool {
 	r.messages, r.bytes = r.messages-1, r.bytes-len(text)
 	return r.messages >= 0 && r.bytes >= 0
 }
 
-// pass adds those of some messages to a reply that may leave, as far as they fit. It returns how many queries it has made about people.
-func pass(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, found []said, resp *pb.ReadPassagesResponse) int {
+// addPassages adds those of some messages to a reply that may leave, as far as they fit. It returns how many queries it has made about people.
+func addPassages(v *entity.View, me *pb.Member, req *pb.ReadPassagesRequest, found []visibleMessage, resp *pb.ReadPassagesResponse) int {
 	if len(found) == 0 {
 		return 0
 	}
-	outlet, room := conversation.NewEgressFilter(v), roomOf(req)
+	egress, room := conversation.NewEgressFilter(v), budgetOf(req)
 	for _, s := range found {
-		if req.ForAll && s.Seq < conversation.Of(v).LatestFrom || ungranted(v, me, s, req.Grants) || outlet.Check(s.Event, s.sent) != nil {
+		if req.ForAll && s.Seq < conversation.Of(v).LatestFrom || lacksGrant(v, me, s, req.Grants) || egress.Check(s.Event, s.sent) != nil {
 			resp.LeftOut++
 			continue
 		}
-		p := &pb.Passage{Seq: s.Seq, At: s.At, From: outlet.Author(s.Event), Own: s.By == v.Caller().User, Text: worded(outlet, s)}
-		if !room.takes(p.Text) {
+		p := &pb.Passage{Seq: s.Seq, At: s.At, From: egress.Author(s.Event), Own: s.By == v.Caller().User, Text: passageText(egress, s)}
+		if !room.take(p.Text) {
 			resp.Partial = true
 			break
 		}
-		p.Authors = outlet.Authors(s.Event, s.sent)
+		p.Authors = egress.Authors(s.Event, s.sent)
 		p.Dates, p.Zone = datesOf(v, s.Seq)
 		resp.Passages = append(resp.Passages, p)
 	}
-	return outlet.QueryCount()
+	return egress.QueryCount()
 }
 
-// worded returns the text of a message, with its link.
-func worded(outlet *conversation.EgressFilter, s said) string {
-	text := outlet.RedactedText(s.sent.Content)
+// passageText returns the text of a message, with its link.
+func passageText(egress *conversation.EgressFilter, s visibleMessage) string {
+	text := egress.RedactedText(s.sent.Content)
 	if link := linkOf(s.sent.Content); link != nil {
 		text = strings.TrimSpace(text + "\n" + strings.TrimSpace(link.Title+" "+link.Url))
 	}
@@ -186,8 +186,8 @@ func datesOf(v *entity.View, seq uint64) (dates []*pb.PassageDate, zone string) 
 	return dates, g.GetZone()
 }
 
-// discussed reports whether a post below a seq has had a comment.
-func discussed(v *entity.View, below uint64) bool {
+// hasComments reports whether a post below a seq has had a comment.
+func hasComments(v *entity.View, below uint64) bool {
 	for range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below}) {
 		return true
 	}
@@ -199,7 +199,7 @@ func discussed(v *entity.View, below uint64) bool {
 func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, resp *pb.ReadPassagesResponse) {
 	reach, looked, threads, effort := v.ReadScope(v.Caller()), 0, 0, uint32(0)
 	for key := range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below}) {
-		if looked++; looked > usualLooked || threads == maxThreads || effort >= maxEffort {
+		if looked++; looked > defaultScanned || threads == maxThreads || effort >= maxEffort {
 			resp.Partial = resp.Partial || effort >= maxEffort || key.Seq >= v.FirstSince(req.Since)
 			break
 		}
@@ -218,15 +218,15 @@ func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, res
 		}
 	}
 	slices.SortStableFunc(resp.Passages, func(a, b *pb.Passage) int { return cmp.Compare(b.At, a.At) })
-	room := roomOf(req)
-	if full := slices.IndexFunc(resp.Passages, func(p *pb.Passage) bool { return !room.takes(p.Text) }); full >= 0 {
+	room := budgetOf(req)
+	if full := slices.IndexFunc(resp.Passages, func(p *pb.Passage) bool { return !room.take(p.Text) }); full >= 0 {
 		resp.Passages, resp.Partial = resp.Passages[:full], true
 	}
 }
 
-// ungranted reports whether a message is an answer that rests on a grant which the question lacks: one that has ended, or that
+// lacksGrant reports whether a message is an answer that rests on a grant which the question lacks: one that has ended, or that
 // of somebody else, whom its authors may have allowed more.
-func ungranted(v *entity.View, me *pb.Member, s said, held []uint64) bool {
+func lacksGrant(v *entity.View, me *pb.Member, s visibleMessage, held []uint64) bool {
 	if s.sent.Generated == nil {
 		return false
 	}
@@ -239,7 +239,7 @@ func ungranted(v *entity.View, me *pb.Member, s said, held []uint64) bool {
 
 // latest returns the messages with words below a seq and since a time that the caller may read, the latest first, and at
 // how many it has looked. If that is above most, there are more.
-func latest(v *entity.View, below uint64, since int64, most int) (found []said, looked int) {
+func latest(v *entity.View, below uint64, since int64, most int) (found []visibleMessage, looked int) {
 	reach := v.ReadScope(v.Caller())
 	for _, in := range slices.Backward(reach.Intervals) {
 		start := below
@@ -260,7 +260,7 @@ func latest(v *entity.View, below uint64, since int64, most int) (found []said, 
 }
 
 // chosen returns those of some messages that the caller may read, the latest first.
-func chosen(v *entity.View, seqs []uint64) (found []said) {
+func chosen(v *entity.View, seqs []uint64) (found []visibleMessage) {
 	reach := v.ReadScope(v.Caller())
 	for _, e := range eventsAt(v, seqs) {
 		found = appendVisible(found, v.Visible(e, reach))
@@ -269,7 +269,7 @@ func chosen(v *entity.View, seqs []uint64) (found []said) {
 }
 
 // public is chosen for somebody who is not a member, and so reads only public posts.
-func public(v *entity.View, seqs []uint64) (found []said) {
+func public(v *entity.View, seqs []uint64) (found []visibleMessage) {
 	reader := conversation.NewReader(v, v.Caller())
 	for _, e := range eventsAt(v, seqs) {
 		if reader.CanRead(e) {
@@ -281,7 +281,7 @@ func public(v *entity.View, seqs []uint64) (found []said) {
 
 // eventsAt returns the events with some seqs, each once and the latest first. It does not decide who may read them.
 func eventsAt(v *entity.View, seqs []uint64) (events []*entity.Event) {
-	for _, seq := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(seqs[:min(len(seqs), usualLooked)])))) {
+	for _, seq := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(seqs[:min(len(seqs), defaultScanned)])))) {
 		if e := v.Event(seq); e != nil {
 			events = append(events, e)
 		}
@@ -289,12 +289,12 @@ func eventsAt(v *entity.View, seqs []uint64) (events []*entity.Event) {
 	return events
 }
 
-func appendVisible(found []said, e *entity.Event) []said {
+func appendVisible(found []visibleMessage, e *entity.Event) []visibleMessage {
 	if e == nil {
 		return found
 	}
 	if sent, ok := e.Body.(*pb.MessageSent); ok && (conversation.PlainText(sent.Content) != "" || linkOf(sent.Content) != nil) {
-		return append(found, said{e, sent})
+		return append(found, visibleMessage{e, sent})
 	}
 	return found
 }

@@ -15,8 +15,8 @@ const (
 	maxGrants = 20
 	// maxChosen bounds the messages of one grant: a page of a search.
 	maxChosen = 50
-	// longestGrant is how long a grant can last, and onceWithin how long one waits for its question.
-	longestGrant, onceWithin = 30 * day, 10 * time.Minute
+	// maxGrant is how long a grant can last, and onceWithin how long one waits for its question.
+	maxGrant, onceWithin = 30 * day, 10 * time.Minute
 )
 
 var grants = entity.TableBy[pb.GrantKey]()
@@ -30,8 +30,8 @@ func grant(tx *entity.Tx, req *pb.GrantRequest) (*pb.GrantResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !user.Consented(tx, asking) {
-		return nil, entity.Errorf(entity.Denied, "agree to the purpose %q first", asking.Name)
+	if !user.Consented(tx, askPurpose) {
+		return nil, entity.Errorf(entity.Denied, "agree to the purpose %q first", askPurpose.Name)
 	}
 	all := validGrants(tx)
 	i := slices.IndexFunc(all, func(old *pb.Grant) bool {
@@ -43,7 +43,7 @@ func grant(tx *entity.Tx, req *pb.GrantRequest) (*pb.GrantResponse, error) {
 	case i >= 0 && covers(g, all[i]):
 		g.Id = all[i].Id // What rests on the old one still holds.
 	case i >= 0:
-		takeBack(tx, all[i].Id)
+		deleteGrant(tx, all[i].Id)
 	}
 	if seq := tx.Emit(&pb.GrantsChanged{}); g.Id == 0 {
 		g.Id = seq
@@ -59,7 +59,7 @@ func grantOf(tx *entity.Tx, req *pb.GrantRequest) (*pb.Grant, error) {
 		return nil, entity.Errorf(entity.NotFound, "there is no such assistant")
 	case !slices.Contains(a.Scopes, req.Scope):
 		return nil, entity.Errorf(entity.Invalid, "this assistant cannot be granted that; Assistants.List returns its scopes")
-	case lasts > longestGrant:
+	case lasts > maxGrant:
 		return nil, entity.Errorf(entity.Invalid, "a grant lasts at most 30 days")
 	case lasts == 0:
 		lasts = onceWithin
@@ -101,7 +101,7 @@ func covers(g, old *pb.Grant) bool {
 // validGrants returns the grants that have not ended, the latest first. One that ends too late was made by a wrong clock.
 func validGrants(v entity.Viewer) (all []*pb.Grant) {
 	for _, g := range grants.Scan(v, nil) {
-		if left := time.UnixMilli(g.Until).Sub(v.Now()); left > 0 && left <= longestGrant {
+		if left := time.UnixMilli(g.Until).Sub(v.Now()); left > 0 && left <= maxGrant {
 			all = append(all, g)
 		}
 	}
@@ -121,36 +121,36 @@ func revoke(tx *entity.Tx, req *pb.RevokeGrantRequest) (*pb.RevokeGrantResponse,
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	if takeBack(tx, req.Id) {
+	if deleteGrant(tx, req.Id) {
 		tx.Emit(&pb.GrantsChanged{})
 	}
 	return &pb.RevokeGrantResponse{}, nil
 }
 
-// takeBack deletes a grant, ends the answers that use it, and reports whether there was any of that.
-func takeBack(tx *entity.Tx, id uint64) bool {
+// deleteGrant deletes a grant, ends the answers that use it, and reports whether there was any of that.
+func deleteGrant(tx *entity.Tx, id uint64) bool {
 	had := grants.Has(tx, pb.GrantKey{Number: id})
 	if had {
 		grants.Delete(tx, pb.GrantKey{Number: id})
 	}
-	return cutAnswers(tx, func(q *pb.OpenQuestion) bool {
+	return abortAnswers(tx, func(q *pb.OpenQuestion) bool {
 		return slices.ContainsFunc(q.Grants, func(g *pb.Grant) bool { return g.Id == id })
 	}) || had
 }
 
-// cutAnswers ends the answers to some open questions, and reports whether there were any. The rows stay without
+// abortAnswers ends the answers to some open questions, and reports whether there were any. The rows stay without
 // their grants, so that no further attempt is admitted.
-func cutAnswers(tx *entity.Tx, which func(*pb.OpenQuestion) bool) bool {
+func abortAnswers(tx *entity.Tx, which func(*pb.OpenQuestion) bool) bool {
 	var keys []pb.OpenQuestionKey
-	for key, q := range asked.Scan(tx, nil) {
+	for key, q := range openQuestions.Scan(tx, nil) {
 		if !q.Withdrawn && which(q) {
 			keys = append(keys, key)
 		}
 	}
 	for _, key := range keys {
-		q := asked.Edit(tx, key)
+		q := openQuestions.Edit(tx, key)
 		q.Grants, q.Withdrawn = nil, true
-		asked.Put(tx, key, q)
+		openQuestions.Put(tx, key, q)
 		if q.ConversationId != 0 {
 			tx.Tell(entity.Conversation(tx.Self().Tenant, q.ConversationId), &pb.CutAnswerRequest{Question: q.Question})
 		}
@@ -167,12 +167,12 @@ func listGrants(v *entity.View, _ *pb.ListGrantsRequest) (*pb.ListGrantsResponse
 
 func withdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 	switch gone.Purpose {
-	case improving.Name:
+	case improvePurpose.Name:
 		useTexts.DeleteAll(tx, nil)
 		kept.DeleteAll(tx, nil)
-	case asking.Name:
+	case askPurpose.Name:
 		grants.DeleteAll(tx, nil)
-		cutAnswers(tx, func(*pb.OpenQuestion) bool { return true })
+		abortAnswers(tx, func(*pb.OpenQuestion) bool { return true })
 		tx.Emit(&pb.GrantsChanged{})
 	}
 	return nil
@@ -180,8 +180,8 @@ func withdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 
 // agreed ends the grants from before a consent: they were made when another provider got the data.
 func agreed(tx *entity.Tx, given *pb.ConsentGiven) error {
-	if given.Purpose != asking.Name || len(validGrants(tx)) == 0 {
+	if given.Purpose != askPurpose.Name || len(validGrants(tx)) == 0 {
 		return nil
 	}
-	return withdrawn(tx, &pb.ConsentWithdrawn{Purpose: asking.Name})
+	return withdrawn(tx, &pb.ConsentWithdrawn{Purpose: askPurpose.Name})
 }

@@ -17,9 +17,9 @@ const (
 )
 
 var (
-	open     = entity.TableBy[pb.OpenAnswerKey]()
-	parts    = entity.TableBy[pb.AnswerPartKey]()
-	receipts = entity.TableBy[pb.AnswerReceiptKey]()
+	openAnswers = entity.TableBy[pb.OpenAnswerKey]()
+	parts       = entity.TableBy[pb.AnswerPartKey]()
+	receipts    = entity.TableBy[pb.AnswerReceiptKey]()
 )
 
 // sent runs for each message of every conversation, so it reads no row unless the tenant has assistants.
@@ -27,7 +27,7 @@ func sent(tx *entity.Tx, message *pb.MessageSent) error {
 	if len(tx.Policy().Assistants) == 0 {
 		return nil
 	}
-	assistant := addressed(tx, message)
+	assistant := addressedAssistant(tx, message)
 	if assistant == "" {
 		return nil
 	}
@@ -39,40 +39,40 @@ func sent(tx *entity.Tx, message *pb.MessageSent) error {
 		return err
 	}
 	question, now := tx.Head().Message, tx.Now().UnixMilli()
-	open.Put(tx, pb.OpenAnswerKey{Seq: question}, &pb.OpenAnswer{Assistant: assistant, Asker: me.Number, AskedAt: now, GrownAt: now})
+	openAnswers.Put(tx, pb.OpenAnswerKey{Seq: question}, &pb.OpenAnswer{Assistant: assistant, Asker: me.Number, AskedAt: now, GrownAt: now})
 	tx.EmitAnonymous(&pb.AnswerAwaited{Question: question, Assistant: assistant})
-	nudgeLater(tx, question)
+	scheduleRetry(tx, question)
 	return nil
 }
 
-// addressed returns the assistant whom a message asks, or "". Of several that it mentions, the first one answers. A reply
+// addressedAssistant returns the assistant whom a message asks, or "". Of several that it mentions, the first one answers. A reply
 // with words is like a mention. A forwarded text asks nothing, because its words are not the sender's.
-func addressed(tx *entity.Tx, message *pb.MessageSent) string {
+func addressedAssistant(tx *entity.Tx, message *pb.MessageSent) string {
 	if message.Forwarded != nil || message.Generated != nil || message.System {
 		return ""
 	}
 	info := conversation.Of(tx)
-	if info.Assistant != "" && answers(tx, info.Assistant) {
+	if info.Assistant != "" && isActiveAssistant(tx, info.Assistant) {
 		return info.Assistant
 	}
 	if info.Type != pb.Conversation_GROUP {
 		return ""
 	}
 	for _, id := range conversation.MentionedUsers(message) {
-		if answers(tx, id) {
+		if isActiveAssistant(tx, id) {
 			return id
 		}
 	}
 	if message.ReplyTo != 0 && conversation.PlainText(message.Content) != "" {
-		if replied := tx.Event(message.ReplyTo); replied != nil && answers(tx, replied.By) {
+		if replied := tx.Event(message.ReplyTo); replied != nil && isActiveAssistant(tx, replied.By) {
 			return replied.By
 		}
 	}
 	return ""
 }
 
-// answers reports whether a user is an assistant that can write here.
-func answers(v entity.Viewer, userID string) bool {
+// isActiveAssistant reports whether a user is an assistant that can write here.
+func isActiveAssistant(v entity.Viewer, userID string) bool {
 	if v.Policy().Assistant(userID) == nil {
 		return false
 	}
@@ -82,7 +82,7 @@ func answers(v entity.Viewer, userID string) bool {
 
 func requireRoom(tx *entity.Tx, me *pb.Member) error {
 	all, own := 0, 0
-	for _, answer := range open.Scan(tx, nil) {
+	for _, answer := range openAnswers.Scan(tx, nil) {
 		if all++; answer.Asker == me.Number {
 			own++
 		}
@@ -93,32 +93,32 @@ func requireRoom(tx *entity.Tx, me *pb.Member) error {
 	return nil
 }
 
-func nudgeLater(tx *entity.Tx, question uint64) {
-	tx.TellAtAnonymous(pb.OpenAnswerKey{Seq: question}.AppendTo(nil), tx.Now().Add(nudgeEvery), &pb.NudgeAnswerRequest{Question: question})
+func scheduleRetry(tx *entity.Tx, question uint64) {
+	tx.TellAtAnonymous(pb.OpenAnswerKey{Seq: question}.AppendTo(nil), tx.Now().Add(retryInterval), &pb.NudgeAnswerRequest{Question: question})
 }
 
-// nudgeEvery is how long an answer waits after a crash of the server. 10 s: a timer for each stream costs next to nothing then.
-const nudgeEvery = 10 * time.Second
+// retryInterval is how long an answer waits after a crash of the server. 10 s: a timer for each stream costs next to nothing then.
+const retryInterval = 10 * time.Second
 
 func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if conversation.HasPerReaderVisibility(tx) { // No assistant is ever there.
 		return nil
 	}
-	if open.Has(tx, pb.OpenAnswerKey{Seq: gone.Seq}) {
+	if openAnswers.Has(tx, pb.OpenAnswerKey{Seq: gone.Seq}) {
 		closeAnswer(tx, gone.Seq, 0)
 	}
 	forget(tx, gone.Seq)
-	unrecord(tx, gone.Seq, gone.Seq)
+	deleteRecordedTexts(tx, gone.Seq, gone.Seq)
 	return nil
 }
 
 func edited(tx *entity.Tx, change *pb.MessageEdited) error {
-	unrecord(tx, change.Seq, change.Seq)
+	deleteRecordedTexts(tx, change.Seq, change.Seq)
 	return nil
 }
 
-// unrecord tells the person of a talk that the texts of some messages are gone. Their record has none from anywhere else.
-func unrecord(tx *entity.Tx, from, through uint64) {
+// deleteRecordedTexts tells the person of a talk that the texts of some messages are gone. Their record has none from anywhere else.
+func deleteRecordedTexts(tx *entity.Tx, from, through uint64) {
 	id := conversation.Of(tx).GetAssistant()
 	if id == "" {
 		return
@@ -132,7 +132,7 @@ func unrecord(tx *entity.Tx, from, through uint64) {
 
 func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	var questions []uint64
-	for key := range open.ScanRange(tx, pb.OpenAnswerKey{Seq: gone.From}, pb.OpenAnswerKey{Seq: gone.Through + 1}) {
+	for key := range openAnswers.ScanRange(tx, pb.OpenAnswerKey{Seq: gone.From}, pb.OpenAnswerKey{Seq: gone.Through + 1}) {
 		questions = append(questions, key.Seq)
 	}
 	for _, question := range questions {
@@ -140,7 +140,7 @@ func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	}
 	receipts.DeleteRange(tx, pb.AnswerReceiptKey{Seq: gone.From}, pb.AnswerReceiptKey{Seq: gone.Through + 1})
 	parts.DeleteRange(tx, pb.AnswerPartKey{Seq: gone.From}, pb.AnswerPartKey{Seq: gone.Through + 1})
-	unrecord(tx, gone.From, gone.Through)
+	deleteRecordedTexts(tx, gone.From, gone.Through)
 	return nil
 }
 
@@ -160,7 +160,7 @@ func answering(v *entity.View, _ *pb.AnsweringRequest) (*pb.AnsweringResponse, e
 		return nil, err
 	}
 	resp, reach := &pb.AnsweringResponse{}, v.ReadScope(v.Caller())
-	for key, a := range open.Scan(v, nil) {
+	for key, a := range openAnswers.Scan(v, nil) {
 		item := &pb.AnsweringItem{Question: key.Seq, Assistant: a.Assistant, Attempt: a.Attempt, Length: a.Length}
 		if reach.Allows(key.Seq) {
 			item.Asker = conversation.Name(v, a.Asker)
@@ -175,7 +175,7 @@ func readable(v *entity.View, seq uint64) (attempt uint32, err error) {
 	if _, err := conversation.RequireReader(v); err != nil {
 		return 0, err
 	}
-	if a, ok := open.Get(v, pb.OpenAnswerKey{Seq: seq}); ok {
+	if a, ok := openAnswers.Get(v, pb.OpenAnswerKey{Seq: seq}); ok {
 		if _, here := conversation.Member(v, v.Caller().User); here {
 			return max(1, a.Attempt), nil
 		}

@@ -10,8 +10,8 @@ import (
 	"kith/actors/pb"
 )
 
-// lookedAtOnce bounds the receipts at which one Step looks for an erased person, and forgottenAtOnce those that it changes.
-const lookedAtOnce, forgottenAtOnce = 100, 10
+// scanBatch bounds the receipts at which one Step looks for an erased person, and eraseBatch those that it changes.
+const scanBatch, eraseBatch = 100, 10
 
 func receipt(v *entity.View, req *pb.AnswerReceiptRequest) (*pb.AnswerReceipt, error) {
 	if _, err := readable(v, req.Seq); err != nil {
@@ -49,7 +49,7 @@ func depersonalize(r *pb.AnswerReceipt) {
 // would show who has blocked the asker, or is a minor.
 func hideSources(v *entity.View, seq uint64, r *pb.AnswerReceipt) {
 	text := textAt(v, seq)
-	if text == "" && !open.Has(v, pb.OpenAnswerKey{Seq: seq}) {
+	if text == "" && !openAnswers.Has(v, pb.OpenAnswerKey{Seq: seq}) {
 		text = conversation.PlainText(v.Event(seq).Body.(*pb.MessageSent).Content)
 	}
 	cited := citations(text)
@@ -95,7 +95,7 @@ func forgetPage(tx *entity.Tx, req *pb.ForgetAnswersRequest) (*pb.ForgetAnswersR
 	var theirs []pb.AnswerReceiptKey
 	looked := 0
 	for key, r := range receipts.ScanRange(tx, pb.AnswerReceiptKey{Seq: req.From}, pb.AnswerReceiptKey{Seq: tx.Head().Seq + 1}) {
-		if looked++; looked > lookedAtOnce || len(theirs) == forgottenAtOnce {
+		if looked++; looked > scanBatch || len(theirs) == eraseBatch {
 			tx.Continue(&pb.ForgetAnswersRequest{Member: req.Member, From: key.Seq})
 			break
 		}
@@ -105,7 +105,7 @@ func forgetPage(tx *entity.Tx, req *pb.ForgetAnswersRequest) (*pb.ForgetAnswersR
 	}
 	for _, key := range theirs {
 		switch {
-		case open.Has(tx, pb.OpenAnswerKey(key)):
+		case openAnswers.Has(tx, pb.OpenAnswerKey(key)):
 			closeAnswer(tx, key.Seq, 0)
 		case conversation.EraseMessages.Of(tx):
 			conversation.RevokeAsServer(tx, key.Seq)

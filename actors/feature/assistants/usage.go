@@ -17,16 +17,16 @@ const (
 	maxKeptBytes = 4 << 10
 	// openFor is how long a question counts as open if a failure of the server keeps it from being settled.
 	openFor = maxAnswerTime + time.Minute
-	// unkeptAtOnce bounds the questions whose texts one Step deletes.
-	unkeptAtOnce = 200
+	// deleteTextsBatch bounds the questions whose texts one Step deletes.
+	deleteTextsBatch = 200
 )
 
 var (
-	asked    = entity.TableBy[pb.OpenQuestionKey]()
-	counted  = entity.OneRow[pb.AskedQuestions]()
-	uses     = entity.TableBy[pb.AssistantUseKey]()
-	useTexts = entity.TableBy[pb.UseTextsKey]()
-	kept     = entity.TableBy[pb.KeptQuestionKey]()
+	openQuestions  = entity.TableBy[pb.OpenQuestionKey]()
+	questionCounts = entity.OneRow[pb.AskedQuestions]()
+	uses           = entity.TableBy[pb.AssistantUseKey]()
+	useTexts       = entity.TableBy[pb.UseTextsKey]()
+	kept           = entity.TableBy[pb.KeptQuestionKey]()
 )
 
 func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionResponse, error) {
@@ -39,21 +39,21 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 	}
 	closeCrashed(tx, req.ServerStartedAt)
 	resp, earlier := &pb.AdmitQuestionResponse{Strict: user.IsMinor(tx)}, 0
-	for key, q := range asked.Scan(tx, nil) {
+	for key, q := range openQuestions.Scan(tx, nil) {
 		if left := time.UnixMilli(q.Until).Sub(tx.Now()); left <= 0 || left > 2*openFor {
 			continue // It was never settled and waits for a sweep, or the clock was far ahead.
 		}
 		if earlier++; q.ConversationId != 0 && q.ConversationId == req.ConversationId && q.Question == req.Question {
 			if resp.Use, resp.Grants = key.Number, q.Grants; q.Withdrawn {
 				resp.Refusal = pb.Generated_WITHDRAWN
-			} else if !user.Consented(tx, asking) { // The server has started again, with another provider.
+			} else if !user.Consented(tx, askPurpose) { // The server has started again, with another provider.
 				resp.Refusal = pb.Generated_NOT_AGREED
 			}
 			return resp, nil
 		}
 	}
 	switch {
-	case !user.Consented(tx, asking):
+	case !user.Consented(tx, askPurpose):
 		resp.Refusal = pb.Generated_NOT_AGREED
 	case user.IsSuspended(tx):
 		resp.Refusal = pb.Generated_REFUSED
@@ -71,13 +71,13 @@ func admit(tx *entity.Tx, req *pb.AdmitQuestionRequest) (*pb.AdmitQuestionRespon
 // closeCrashed ends the questions through the AI API that an earlier run of the server has left open.
 func closeCrashed(tx *entity.Tx, serverStartedAt int64) {
 	var crashed []pb.OpenQuestionKey
-	for key, q := range asked.Scan(tx, nil) {
+	for key, q := range openQuestions.Scan(tx, nil) {
 		if q.ConversationId == 0 && q.ServerStartedAt != serverStartedAt {
 			crashed = append(crashed, key)
 		}
 	}
 	for _, key := range crashed {
-		asked.Delete(tx, key)
+		openQuestions.Delete(tx, key)
 		if use := uses.Edit(tx, useKey(key.Number)); use.At != 0 {
 			use.Ending = pb.Generated_FAILED
 			uses.Put(tx, useKey(key.Number), use)
@@ -85,7 +85,7 @@ func closeCrashed(tx *entity.Tx, serverStartedAt int64) {
 	}
 }
 
-func rationOf(v entity.Viewer) user.DailyQuota {
+func dailyQuota(v entity.Viewer) user.DailyQuota {
 	if user.IsMinor(v) {
 		return user.DailyQuota(min(questionsPerDay.Of(v), minorQuestionsPerDay.Of(v)))
 	}
@@ -93,8 +93,8 @@ func rationOf(v entity.Viewer) user.DailyQuota {
 }
 
 func questionsLeft(v entity.Viewer) int {
-	count, _ := counted.Get(v)
-	if ration := rationOf(v); ration > 0 {
+	count, _ := questionCounts.Get(v)
+	if ration := dailyQuota(v); ration > 0 {
 		return ration.Remaining(v.Now(), count.GetCountsUntil())
 	}
 	return 0
@@ -127,9 +127,9 @@ func record(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest, gr
 	for uses.Has(tx, useKey(number)) {
 		number++
 	}
-	count := counted.Edit(tx)
-	count.CountsUntil = rationOf(tx).Use(now, count.CountsUntil)
-	counted.Put(tx, count)
+	count := questionCounts.Edit(tx)
+	count.CountsUntil = dailyQuota(tx).Use(now, count.CountsUntil)
+	questionCounts.Put(tx, count)
 	use := &pb.AssistantUse{At: now.UnixMilli(), Assistant: a.UserId, Model: a.Model, ByApi: req.ConversationId == 0}
 	for _, g := range granted {
 		if !slices.Contains(use.Scopes, g.Scope) {
@@ -143,7 +143,7 @@ func record(tx *entity.Tx, a *pb.AssistantItem, req *pb.AdmitQuestionRequest, gr
 	} else if !req.InGroup && keepsTexts(tx) {
 		kept.Put(tx, keptKey(q), &pb.KeptQuestion{Use: number, At: use.At})
 	}
-	asked.Put(tx, pb.OpenQuestionKey{Number: number}, q)
+	openQuestions.Put(tx, pb.OpenQuestionKey{Number: number}, q)
 	return number
 }
 
@@ -155,16 +155,16 @@ func keptKey(q *pb.OpenQuestion) pb.KeptQuestionKey {
 	return pb.KeptQuestionKey{Conversation: q.ConversationId, Seq: q.Question}
 }
 
-func keepsTexts(v entity.Viewer) bool { return user.Consented(v, improving) && !user.IsMinor(v) }
+func keepsTexts(v entity.Viewer) bool { return user.Consented(v, improvePurpose) && !user.IsMinor(v) }
 
 // settle keeps no texts of minors, none from before the consent, and none of a message that has gone meanwhile or is in a group.
 func settle(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionResponse, error) {
 	key := useKey(req.Use)
-	q, ok := asked.Get(tx, pb.OpenQuestionKey{Number: req.Use})
+	q, ok := openQuestions.Get(tx, pb.OpenQuestionKey{Number: req.Use})
 	if !ok {
 		return &pb.SettleQuestionResponse{}, nil
 	}
-	asked.Delete(tx, pb.OpenQuestionKey{Number: req.Use})
+	openQuestions.Delete(tx, pb.OpenQuestionKey{Number: req.Use})
 	begun, ok := uses.Get(tx, key)
 	if !ok || req.Outcome == nil {
 		return &pb.SettleQuestionResponse{}, nil
@@ -176,7 +176,7 @@ func settle(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionRes
 	}
 	uses.Put(tx, key, use)
 	leads, _ := kept.Get(tx, keptKey(q))
-	if req.Texts != nil && !q.Withdrawn && keepsTexts(tx) && user.LastConsent(tx, improving.Name).At <= use.At && (use.ByApi || leads.GetUse() == req.Use) {
+	if req.Texts != nil && !q.Withdrawn && keepsTexts(tx) && user.LastConsent(tx, improvePurpose.Name).At <= use.At && (use.ByApi || leads.GetUse() == req.Use) {
 		useTexts.Put(tx, pb.UseTextsKey(key), &pb.UseTexts{
 			Question: entity.Truncate(req.Texts.Question, maxKeptBytes), Answer: entity.Truncate(req.Texts.Answer, maxKeptBytes),
 		})
@@ -188,7 +188,7 @@ func forgetTexts(tx *entity.Tx, req *pb.ForgetUseTextsRequest) (*pb.ForgetUseTex
 	var page []pb.KeptQuestionKey
 	in := req.ConversationId
 	for key := range kept.ScanRange(tx, pb.KeptQuestionKey{Conversation: in, Seq: req.From}, pb.KeptQuestionKey{Conversation: in, Seq: req.Through + 1}) {
-		if len(page) == unkeptAtOnce {
+		if len(page) == deleteTextsBatch {
 			tx.Continue(&pb.ForgetUseTextsRequest{ConversationId: in, From: key.Seq, Through: req.Through})
 			break
 		}
@@ -204,7 +204,7 @@ func forgetTexts(tx *entity.Tx, req *pb.ForgetUseTextsRequest) (*pb.ForgetUseTex
 
 // stillAsked tells the AI API, whose answers no conversation ends, that a grant was taken back or the person suspended.
 func stillAsked(v *entity.View, req *pb.StillAskedRequest) (*pb.StillAskedResponse, error) {
-	q, ok := asked.Get(v, pb.OpenQuestionKey{Number: req.Use})
+	q, ok := openQuestions.Get(v, pb.OpenQuestionKey{Number: req.Use})
 	return &pb.StillAskedResponse{Yes: ok && !q.Withdrawn && (q.ConversationId != 0 || !user.IsSuspended(v))}, nil
 }
 

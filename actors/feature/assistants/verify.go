@@ -10,7 +10,7 @@ import (
 
 // check verifies that each open answer has its question and all of its text, and that no text or receipt has outlived its answer.
 func check(v *entity.View, report func(sentence string)) {
-	for key, a := range open.Scan(v, nil) {
+	for key, a := range openAnswers.Scan(v, nil) {
 		if !conversation.MessageExists(v, key.Seq) {
 			report(fmt.Sprintf("the answer to message %d is open, and there is no such message", key.Seq))
 		}
@@ -26,7 +26,7 @@ func check(v *entity.View, report func(sentence string)) {
 	for key, part := range parts.Scan(v, nil) {
 		if key.Seq != next.Seq {
 			next = pb.AnswerPartKey{Seq: key.Seq}
-			if !open.Has(v, pb.OpenAnswerKey{Seq: key.Seq}) && !labelAt(v, key.Seq).GetMore() {
+			if !openAnswers.Has(v, pb.OpenAnswerKey{Seq: key.Seq}) && !labelAt(v, key.Seq).GetMore() {
 				report(fmt.Sprintf("message %d has the text of an answer, and is neither an open question nor a long answer", key.Seq))
 			}
 		}
@@ -36,7 +36,7 @@ func check(v *entity.View, report func(sentence string)) {
 		next.Offset = key.Offset + uint32(conversation.UTF16Units(part.Text))
 	}
 	for key := range receipts.Scan(v, nil) {
-		if !open.Has(v, pb.OpenAnswerKey(key)) && labelAt(v, key.Seq) == nil {
+		if !openAnswers.Has(v, pb.OpenAnswerKey(key)) && labelAt(v, key.Seq) == nil {
 			report(fmt.Sprintf("message %d has a receipt, and is neither an open question nor an answer", key.Seq))
 		}
 	}

@@ -39,18 +39,18 @@ func missed(v *entity.View, req *pb.MissedRequest) (*pb.MissedResponse, error) {
 	case req.Since != 0:
 		from = v.FirstSince(req.Since)
 	case from != 0:
-	case me.Role == pb.Role_ROLE_UNSPECIFIED: // Nothing is unread for somebody who has left.
+	case me.Role == pb.Role_ROLE_UNSPECIFIED: // Nothing is unreadDialog for somebody who has left.
 		return &pb.MissedResponse{ConversationId: v.Self().ID}, nil
 	default:
 		from = conversation.ReadPosition(v, me).Seq + 1
 	}
-	s := &stretch{v: v, me: me, reach: v.ReadScope(v.Caller()), from: from, bySeq: map[uint64]*message{}, blocked: map[string]bool{}}
+	s := &logRange{v: v, me: me, reach: v.ReadScope(v.Caller()), from: from, bySeq: map[uint64]*message{}, blocked: map[string]bool{}}
 	v.Unlimited(s.read) // To run into a limit of the policy would say something about hidden posts.
-	return s.sum(int(min(cmp.Or(req.Limit, defaultHighlights), maxHighlights))), nil
+	return s.summarize(int(min(cmp.Or(req.Limit, defaultHighlights), maxHighlights))), nil
 }
 
-// An unread is a dialog with what decides its place in the overview.
-type unread struct {
+// An unreadDialog is a dialog with what decides its place in the overview.
+type unreadDialog struct {
 	id   uint64
 	rank int
 	at   int64
@@ -61,7 +61,7 @@ func overview(v *entity.View, _ *pb.MissedOverviewRequest) (*pb.MissedOverviewRe
 		return nil, err
 	}
 	all := unreadDialogs(v)
-	slices.SortStableFunc(all, func(a, b unread) int { return cmp.Or(b.rank-a.rank, cmp.Compare(b.at, a.at)) })
+	slices.SortStableFunc(all, func(a, b unreadDialog) int { return cmp.Or(b.rank-a.rank, cmp.Compare(b.at, a.at)) })
 	resp := &pb.MissedOverviewResponse{Others: uint32(max(0, len(all)-overviewDialogs))}
 	for _, d := range all[:min(len(all), overviewDialogs)] {
 		// After an error the user is no longer a member, or the conversation is damaged. The others can be shown.
@@ -73,7 +73,7 @@ func overview(v *entity.View, _ *pb.MissedOverviewRequest) (*pb.MissedOverviewRe
 }
 
 // unreadDialogs looks at as many dialogs as one request may, which is all of them for almost every user.
-func unreadDialogs(v *entity.View) (all []unread) {
+func unreadDialogs(v *entity.View) (all []unreadDialog) {
 	left := min(entity.QueryAsks.Of(v), entity.StepReads.Of(v)) / 2
 	for key, d := range user.Dialogs.Scan(v, nil) {
 		if left--; left < 0 {
@@ -85,12 +85,12 @@ func unreadDialogs(v *entity.View) (all []unread) {
 		seen, _ := entity.Ask[*pb.GlanceResponse](v, &pb.GlanceRequest{ConversationId: key.Conversation, Count: true}) // After an error nothing is unread.
 		switch aside := d.GetSettings().GetArchived() || d.GetSettings().GetMutedUntil() > v.Now().UnixMilli(); {
 		case seen.GetMentions() > 0:
-			all = append(all, unread{key.Conversation, 2, seen.At})
+			all = append(all, unreadDialog{key.Conversation, 2, seen.At})
 		case seen.GetUnread() == 0 || aside:
 		case d.Peer != "":
-			all = append(all, unread{key.Conversation, 1, seen.At})
+			all = append(all, unreadDialog{key.Conversation, 1, seen.At})
 		default:
-			all = append(all, unread{key.Conversation, 0, seen.At})
+			all = append(all, unreadDialog{key.Conversation, 0, seen.At})
 		}
 	}
 	return all

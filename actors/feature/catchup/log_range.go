@@ -19,8 +19,8 @@ const (
 	maxEarlier     = maxHighlights
 )
 
-// A stretch is a part of a log as one person may see it. Its limits count hidden messages, too, but never what they contain.
-type stretch struct {
+// A logRange is a part of a log as one person may see it. Its limits count hidden messages, too, but never what they contain.
+type logRange struct {
 	v     *entity.View
 	me    *pb.Member
 	reach entity.ReadScope
@@ -44,14 +44,14 @@ type message struct {
 	score     int
 }
 
-func (s *stretch) read() {
+func (s *logRange) read() {
 	first := s.readLatest()
 	if s.partial {
 		s.readMentions(first)
 	}
 	for key, pin := range conversation.Pins.Scan(s.v, nil) { // There are few.
 		if pin.Seq >= s.from && pin.By != s.me.Number && s.reach.Covers(pin.Seq) {
-			s.include(key.Seq).because(pb.Highlight_PINNED)
+			s.include(key.Seq).addReason(pb.Highlight_PINNED)
 		}
 	}
 	for _, m := range slices.Concat(s.messages, s.earlier) {
@@ -60,7 +60,7 @@ func (s *stretch) read() {
 }
 
 // readLatest returns the first seq that it has looked at.
-func (s *stretch) readLatest() (first uint64) {
+func (s *logRange) readLatest() (first uint64) {
 	left, room, wrote, replies := maxMessages, maxBytes, false, map[uint64]uint32{}
 	if conversation.HasPosts(s.v) {
 		left = maxPosts
@@ -100,7 +100,7 @@ func (s *stretch) readLatest() (first uint64) {
 }
 
 // readMentions finds the messages before a seq that mention the caller.
-func (s *stretch) readMentions(before uint64) {
+func (s *logRange) readMentions(before uint64) {
 	left := maxMentionRows
 	for key, row := range conversation.Mentions.ScanBefore(s.v, pb.MentionsKey{Seq: before}) {
 		if left--; left < 0 || key.Seq < s.from || len(s.earlier) == maxEarlier {
@@ -113,7 +113,7 @@ func (s *stretch) readMentions(before uint64) {
 }
 
 // include returns a message that may be older than the latest ones, or nil.
-func (s *stretch) include(seq uint64) *message {
+func (s *logRange) include(seq uint64) *message {
 	if m := s.bySeq[seq]; m != nil {
 		return m
 	}
@@ -125,20 +125,20 @@ func (s *stretch) include(seq uint64) *message {
 }
 
 // open returns a message as History would show it, or nil if it is not for the caller.
-func (s *stretch) open(e *entity.Event) *message {
+func (s *logRange) open(e *entity.Event) *message {
 	if e == nil || !s.reach.Allows(e.Seq) {
 		return nil
 	}
 	s.reach.Trim(e)
 	sent, ok := e.Body.(*pb.MessageSent)
-	if !ok || sent.Content.GetType() == nil || s.avoids(e.By) || s.avoids(conversation.Originator(s.v, e)) {
+	if !ok || sent.Content.GetType() == nil || s.hasBlocked(e.By) || s.hasBlocked(conversation.Originator(s.v, e)) {
 		return nil
 	}
 	return &message{Event: e, sent: sent}
 }
 
-// avoids reports whether the caller has blocked an author. Without an answer they may have.
-func (s *stretch) avoids(author string) bool {
+// hasBlocked reports whether the caller has blocked an author. Without an answer they may have.
+func (s *logRange) hasBlocked(author string) bool {
 	yes, known := s.blocked[author]
 	if !known && author != "" && author != s.me.UserId {
 		said, err := entity.Ask[*pb.AvoidsResponse](s.v, &pb.AvoidsRequest{UserId: author})
@@ -149,17 +149,17 @@ func (s *stretch) avoids(author string) bool {
 }
 
 // examine adds what the rows about a message say.
-func (s *stretch) examine(m *message) {
+func (s *logRange) examine(m *message) {
 	if slices.Contains(conversation.MentionedUsers(m.sent), s.me.UserId) {
-		m.because(pb.Highlight_MENTIONS_YOU)
+		m.addReason(pb.Highlight_MENTIONS_YOU)
 	}
 	if m.sent.ReplyTo != 0 {
 		if to, _, err := conversation.MessageWithin(s.v, m.sent.ReplyTo, s.reach); err == nil && to.By == s.me.UserId {
-			m.because(pb.Highlight_REPLIES_TO_YOU)
+			m.addReason(pb.Highlight_REPLIES_TO_YOU)
 		}
 	}
 	if conversation.IsPoll(m.sent.Content) {
-		m.because(pb.Highlight_POLL)
+		m.addReason(pb.Highlight_POLL)
 	}
 	if counts, ok := conversation.ReactionCounts.Get(s.v, pb.ReactionCountsKey{Seq: m.Seq}); ok && s.reach.Covers(counts.Seq) {
 		for _, r := range counts.Emoji {
@@ -170,14 +170,14 @@ func (s *stretch) examine(m *message) {
 		return
 	}
 	if g, _ := conversation.Gatherings.Get(s.v, pb.GatheringKey{Seq: m.Seq}); g.GetLastEndsAt() > s.v.Now().UnixMilli() {
-		m.because(pb.Highlight_GATHERING)
+		m.addReason(pb.Highlight_GATHERING)
 	}
 	thread, _ := entity.Ask[*pb.GlanceAtThreadResponse](s.v, &pb.GlanceAtThreadRequest{ConversationId: s.v.Self().ID, Seq: m.Seq}) // A damaged thread hides no post.
 	m.replies += thread.GetTotal()
 }
 
-// because adds a reason to a message, which may be nil.
-func (m *message) because(reason pb.Highlight_Reason) {
+// addReason adds a reason to a message, which may be nil.
+func (m *message) addReason(reason pb.Highlight_Reason) {
 	if m != nil {
 		m.reasons = append(m.reasons, reason)
 	}

@@ -12,14 +12,14 @@ import (
 const (
 	maxWriters = 8
 	maxTopics  = 5
-	// several is the least number of replies, of reactions, or of topics in a message that is a reason.
-	several = 2
-	// With fewer highlights than leastHighlights, the latest messages are added.
-	leastHighlights = 3
+	// minSignalCount is the least number of replies, of reactions, or of topics in a message that is a reason.
+	minSignalCount = 2
+	// With fewer highlights than minHighlights, the latest messages are added.
+	minHighlights = 3
 )
 
-// sum returns what the stretch comes to.
-func (s *stretch) sum(limit int) *pb.MissedResponse {
+// summarize returns what the stretch comes to.
+func (s *logRange) summarize(limit int) *pb.MissedResponse {
 	resp := &pb.MissedResponse{ConversationId: s.v.Self().ID, Messages: uint32(len(s.messages)), Partial: s.partial, Writers: s.writers()}
 	all := slices.Concat(s.messages, s.earlier)
 	var topics text.Topics
@@ -27,15 +27,15 @@ func (s *stretch) sum(limit int) *pb.MissedResponse {
 		gist := topics.Add(conversation.PersistentText(m.sent.Content))
 		// In a channel nobody can answer, and the question of a poll is answered by votes.
 		if gist.IsQuestion && i < len(s.messages) && m.replies == 0 && !m.answered && !conversation.HidesMembers(s.v) && !slices.Contains(m.reasons, pb.Highlight_POLL) {
-			m.because(pb.Highlight_UNANSWERED)
+			m.addReason(pb.Highlight_UNANSWERED)
 		}
 		if gist.MentionsTime {
-			m.because(pb.Highlight_NAMES_A_TIME)
+			m.addReason(pb.Highlight_NAMES_A_TIME)
 		}
 	}
 	words, having := topics.Top(maxTopics)
 	for i, m := range all {
-		m.weigh(having[i])
+		m.computeScore(having[i])
 	}
 	if resp.Topics = words; len(s.messages) > 0 {
 		resp.Since = s.v.EventTime(s.messages[len(s.messages)-1].Event).UnixMilli()
@@ -48,7 +48,7 @@ func (s *stretch) sum(limit int) *pb.MissedResponse {
 	return resp
 }
 
-func (s *stretch) writers() (all []*pb.MissedWriter) {
+func (s *logRange) writers() (all []*pb.MissedWriter) {
 	byID := map[string]*pb.MissedWriter{}
 	for _, m := range s.messages {
 		if m.By == "" {
@@ -64,17 +64,17 @@ func (s *stretch) writers() (all []*pb.MissedWriter) {
 	return all[:min(len(all), maxWriters)]
 }
 
-// weigh gives a message its last reasons and its score. What is meant for the reader counts most, then what others have singled
+// computeScore gives a message its last reasons and its score. What is meant for the reader counts most, then what others have singled
 // out. What an author can do alone, with a question mark or a time, counts least.
-func (m *message) weigh(topics int) {
-	if m.replies >= several {
-		m.because(pb.Highlight_DISCUSSED)
+func (m *message) computeScore(topics int) {
+	if m.replies >= minSignalCount {
+		m.addReason(pb.Highlight_DISCUSSED)
 	}
-	if m.reactions >= several {
-		m.because(pb.Highlight_LIKED)
+	if m.reactions >= minSignalCount {
+		m.addReason(pb.Highlight_LIKED)
 	}
-	if topics >= several {
-		m.because(pb.Highlight_ON_TOPIC)
+	if topics >= minSignalCount {
+		m.addReason(pb.Highlight_ON_TOPIC)
 	}
 	slices.Sort(m.reasons)
 	const enough = 10 // replies or reactions
@@ -92,10 +92,10 @@ func pick(all []*message, limit int) (best []*message) {
 	for len(best) < limit && len(all) > 0 {
 		m := slices.MaxFunc(all, func(a, b *message) int { return cmp.Or(a.score-b.score, cmp.Compare(a.Seq, b.Seq)) })
 		if len(m.reasons) == 0 {
-			if len(best) >= leastHighlights {
+			if len(best) >= minHighlights {
 				break
 			}
-			m.because(pb.Highlight_LATEST)
+			m.addReason(pb.Highlight_LATEST)
 		}
 		best, all = append(best, m), slices.DeleteFunc(all, func(other *message) bool { return other == m })
 		for _, other := range all {

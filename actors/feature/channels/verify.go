@@ -28,16 +28,16 @@ func check(v *entity.View, say func(sentence string)) {
 		}
 		if level == 0 {
 			checkSums(here, viewers, report)
-		} else if !maps.Equal(here, raised(below)) {
+		} else if !maps.Equal(here, parentLevel(below)) {
 			report("the views of level %d do not add up to those of level %d", level-1, level)
 		}
 		below = here
 	}
 }
 
-// raised returns the changes that the level above must have. Changes that add up to 0 have
+// parentLevel returns the changes that the level above must have. Changes that add up to 0 have
 // no row.
-func raised(level map[uint64]int64) map[uint64]int64 {
+func parentLevel(level map[uint64]int64) map[uint64]int64 {
 	above := map[uint64]int64{}
 	for place, by := range level {
 		above[place>>levelBits] += by

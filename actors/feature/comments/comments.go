@@ -33,7 +33,7 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.Command(deleted),
 
 	entity.Query(list),
-	entity.Query(glance),
+	entity.Query(summary),
 	entity.Command(unlistPage),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 
@@ -46,11 +46,11 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 var maxCommentUTF16 = entity.NewInt("max_comment_utf16", 1000, entity.Setting[int]{Unit: "UTF-16 units", Min: 1, Max: 4096,
 	About: "bounds the text of a comment. 1,000: whoever has more to say can write a post."})
 
-// goneAtOnce is the number of threads or comments that one Step looks at after they have expired.
-const goneAtOnce = 20
+// deleteBatch is the number of threads or comments that one Step looks at after they have expired.
+const deleteBatch = 20
 
-// clearedAtOnce is the number of threads that one Step tells of a ban. The next Step waits for a timer, so other tells pass in between.
-const clearedAtOnce = 100
+// clearBatch is the number of threads that one Step tells of a ban. The next Step waits for a timer, so other tells pass in between.
+const clearBatch = 100
 
 var (
 	threads   = entity.OneRow[pb.Thread]()
@@ -116,7 +116,7 @@ func endThread(tx *entity.Tx, post uint64) {
 }
 
 func endPage(tx *entity.Tx, req *pb.EndThreadsRequest) (*pb.EndThreadsResponse, error) {
-	left := goneAtOnce
+	left := deleteBatch
 	for key := range discussed.ScanRange(tx, pb.DiscussedPostKey{Seq: req.From}, pb.DiscussedPostKey{Seq: req.Through + 1}) {
 		if left--; left < 0 {
 			tx.Continue(&pb.EndThreadsRequest{From: key.Seq, Through: req.Through})
@@ -166,7 +166,7 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 
 // clearPage begins with the latest posts, which people are reading. The tribe does not know where somebody has commented.
 func clearPage(tx *entity.Tx, req *pb.ClearThreadsRequest) (*pb.ClearThreadsResponse, error) {
-	left := clearedAtOnce
+	left := clearBatch
 	for key := range discussed.ScanBefore(tx, pb.DiscussedPostKey{Seq: req.Before}) {
 		tellThread(tx, key.Seq, &pb.ClearCommentsRequest{User: req.User})
 		if left--; left == 0 {
@@ -205,7 +205,7 @@ func written(tx *entity.Tx, sent *pb.MessageSent) error {
 		thread.Members, widened = above.GetMembers(), above.GetWidened()
 		notifyConcerned(tx, thread, sent, above.GetAuthor())
 	}
-	enlist(tx, tx.Head().Message, sent.ReplyTo, widened)
+	indexComment(tx, tx.Head().Message, sent.ReplyTo, widened)
 	changed(tx, thread)
 	return nil
 }
@@ -233,7 +233,7 @@ func edited(tx *entity.Tx, change *pb.MessageEdited) error {
 func reacted(tx *entity.Tx, change *pb.Reacted) error {
 	if conversation.IsThread(tx) {
 		likes, _ := conversation.Likes(tx, change.Seq, nil)
-		revise(tx, change.Seq, func(c *pb.Comment) { c.Likes = likes })
+		updateComment(tx, change.Seq, func(c *pb.Comment) { c.Likes = likes })
 	}
 	return nil
 }
@@ -244,7 +244,7 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 		withdraw(tx, gone.Seq)
 	} else if conversation.IsThread(tx) {
 		withdraw(tx, gone.Seq)
-		unlist(tx, gone.Seq)
+		unindexComment(tx, gone.Seq)
 		if info, author := conversation.Of(tx), tx.Event(gone.Seq).By; !tx.IsTell() && author != "" && author != tx.Caller().User {
 			tx.Tell(entity.Conversation(tx.Self().Tenant, info.Under), &pb.CommentDeletedRequest{Seq: info.Post, User: tx.Person(author).Number})
 		}

@@ -16,19 +16,19 @@ import (
 
 // The lists of the comments under the post. No comment has these seqs, so the lists of replies can be named by theirs.
 const (
-	byTime uint64 = 0
-	byHeat uint64 = 1
+	byTime       uint64 = 0
+	byPopularity uint64 = 1
 )
 
 const (
-	// usualPage and maxPage are numbers of comments.
-	usualPage = 20
-	maxPage   = 100
-	// lookedAtOnce bounds the comments that one query looks at to find those for its reader.
-	lookedAtOnce = 300
-	// glanced is the number of comments that are shown with a post. They are among the last glancedAmong.
-	glanced      = 2
-	glancedAmong = 8
+	// defaultPage and maxPage are numbers of comments.
+	defaultPage = 20
+	maxPage     = 100
+	// scanBatch bounds the comments that one query looks at to find those for its reader.
+	scanBatch = 300
+	// summaryComments is the number of comments that are shown with a post. They are among the last summaryWindow.
+	summaryComments = 2
+	summaryWindow   = 8
 )
 
 var listed = entity.TableBy[pb.ListedCommentKey]()
@@ -41,21 +41,21 @@ func entries(seq uint64, c *pb.Comment) []pb.ListedCommentKey {
 	case c.Parent != 0:
 		return []pb.ListedCommentKey{{List: c.Parent, Seq: seq}}
 	}
-	return []pb.ListedCommentKey{{List: byTime, Seq: seq}, {List: byHeat, Rank: math.MaxUint32 - c.Likes - c.Replies, Seq: seq}}
+	return []pb.ListedCommentKey{{List: byTime, Seq: seq}, {List: byPopularity, Rank: math.MaxUint32 - c.Likes - c.Replies, Seq: seq}}
 }
 
-// enlist adds a new comment. A reply to a reply stands under the same comment, so there are two levels.
-func enlist(tx *entity.Tx, seq, replyTo uint64, widened uint32) {
+// indexComment adds a new comment. A reply to a reply stands under the same comment, so there are two levels.
+func indexComment(tx *entity.Tx, seq, replyTo uint64, widened uint32) {
 	row := &pb.Comment{Widened: widened}
 	if answered, ok := conversation.Comments.Get(tx, pb.CommentKey{Seq: replyTo}); ok {
 		row.Parent = cmp.Or(answered.Parent, replyTo)
-		revise(tx, row.Parent, func(c *pb.Comment) { c.Replies++ })
+		updateComment(tx, row.Parent, func(c *pb.Comment) { c.Replies++ })
 	}
 	store(tx, seq, nil, row)
 }
 
-// revise changes the row of a comment, if it has one.
-func revise(tx *entity.Tx, seq uint64, change func(*pb.Comment)) {
+// updateComment changes the row of a comment, if it has one.
+func updateComment(tx *entity.Tx, seq uint64, change func(*pb.Comment)) {
 	if old, ok := conversation.Comments.Get(tx, pb.CommentKey{Seq: seq}); ok {
 		row := old.CloneVT()
 		change(row)
@@ -83,14 +83,14 @@ func store(tx *entity.Tx, seq uint64, old, row *pb.Comment) {
 	}
 }
 
-// unlist is for a comment that was deleted.
-func unlist(tx *entity.Tx, seq uint64) {
+// unindexComment is for a comment that was deleted.
+func unindexComment(tx *entity.Tx, seq uint64) {
 	row, ok := conversation.Comments.Get(tx, pb.CommentKey{Seq: seq})
 	if !ok || row.Gone {
 		return
 	}
-	revise(tx, seq, func(c *pb.Comment) { c.Gone, c.Likes = true, 0 })
-	revise(tx, row.Parent, func(c *pb.Comment) { c.Replies-- })
+	updateComment(tx, seq, func(c *pb.Comment) { c.Gone, c.Likes = true, 0 })
+	updateComment(tx, row.Parent, func(c *pb.Comment) { c.Replies-- })
 	thread := threads.Edit(tx)
 	thread.Total--
 	changed(tx, thread)
@@ -99,14 +99,14 @@ func unlist(tx *entity.Tx, seq uint64) {
 func unlistPage(tx *entity.Tx, req *pb.UnlistCommentsRequest) (*pb.UnlistCommentsResponse, error) {
 	var page []uint64
 	for key := range conversation.Comments.ScanRange(tx, pb.CommentKey{Seq: req.From}, pb.CommentKey{Seq: req.Through + 1}) {
-		if len(page) == goneAtOnce {
+		if len(page) == deleteBatch {
 			tx.Continue(&pb.UnlistCommentsRequest{From: key.Seq, Through: req.Through})
 			break
 		}
 		page = append(page, key.Seq)
 	}
 	for _, seq := range page {
-		unlist(tx, seq)
+		unindexComment(tx, seq)
 	}
 	return &pb.UnlistCommentsResponse{}, nil
 }
@@ -131,10 +131,10 @@ func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse
 	if resp.Total = thread.GetTotal(); resp.Total > 0 { // That an empty thread exists would say that somebody has opened the post.
 		resp.ThreadId = v.Self().ID
 	}
-	reach, limit := v.ReadScope(v.Caller()), int(min(cmp.Or(req.Limit, usualPage), maxPage))
+	reach, limit := v.ReadScope(v.Caller()), int(min(cmp.Or(req.Limit, defaultPage), maxPage))
 	looked, bytes, last := 0, 0, pb.ListedCommentKey{}
 	for key := range keys {
-		if looked++; looked > lookedAtOnce || len(resp.Comments) == limit || bytes > entity.MaxPageBytes/2 {
+		if looked++; looked > scanBatch || len(resp.Comments) == limit || bytes > entity.MaxPageBytes/2 {
 			resp.Cursor = entity.Cursor(uint64(last.Rank)) + "-" + entity.Cursor(last.Seq)
 			break
 		}
@@ -152,10 +152,10 @@ func order(v *entity.View, req *pb.ListCommentsRequest) (iter.Seq[pb.ListedComme
 	switch {
 	case pb.ListCommentsRequest_Order_name[int32(req.Order)] == "":
 		return nil, entity.Errorf(entity.Invalid, "there is no order %d", req.Order)
-	case req.Parent == byHeat:
+	case req.Parent == byPopularity:
 		return nil, entity.Errorf(entity.NotFound, "there is no comment %d", req.Parent)
 	case req.Order == pb.ListCommentsRequest_HOT && req.Parent == 0:
-		last.List = byHeat
+		last.List = byPopularity
 	case req.Order == pb.ListCommentsRequest_LATEST:
 		last.Seq = math.MaxUint64
 	case req.From != 0 && req.Cursor == "":
@@ -220,18 +220,18 @@ func show(v *entity.View, reach entity.ReadScope, seq uint64) *pb.CommentItem {
 	return item
 }
 
-func glance(v *entity.View, _ *pb.GlanceAtThreadRequest) (*pb.GlanceAtThreadResponse, error) {
+func summary(v *entity.View, _ *pb.GlanceAtThreadRequest) (*pb.GlanceAtThreadResponse, error) {
 	thread, _ := threads.Get(v)
 	resp := &pb.GlanceAtThreadResponse{Total: thread.GetTotal()}
 	if resp.Total == 0 {
 		return resp, nil
 	}
 	reach, looked := v.ReadScope(v.Caller()), 0
-	for key := range listed.ScanBefore(v, pb.ListedCommentKey{List: byHeat}) {
+	for key := range listed.ScanBefore(v, pb.ListedCommentKey{List: byPopularity}) {
 		if item := show(v, reach, key.Seq); item.Content != nil {
 			resp.Latest = slices.Insert(resp.Latest, 0, item)
 		}
-		if looked++; looked == glancedAmong || len(resp.Latest) == glanced {
+		if looked++; looked == summaryWindow || len(resp.Latest) == summaryComments {
 			break
 		}
 	}

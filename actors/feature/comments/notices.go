@@ -17,8 +17,8 @@ var noticed = entity.TableBy[pb.NoticedKey]()
 const (
 	// maxMentioned bounds the people who hear that one text mentions them. 5, as in a large group.
 	maxMentioned = 5
-	// authorPace is the shortest time between two notices to the author of a post, who needs only one for a flood of comments.
-	authorPace = 5 * time.Second
+	// authorNoticeInterval is the shortest time between two notices to the author of a post, who needs only one for a flood of comments.
+	authorNoticeInterval = 5 * time.Second
 	// maxReviewed is about how many people lose their notices of comments when a post is narrowed: the latest, among so many comments that gave one.
 	// An author can repeat that at will, and up to four entities are asked for each person.
 	maxReviewed, reviewedAmong = 30, 300
@@ -43,7 +43,7 @@ func notifyMentioned(tx *entity.Tx, sent *pb.MessageSent) {
 		conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: m.UserId, Seq: tx.Head().Message, Why: pb.PostNotice_MENTIONED})
 		row.Members = append(row.Members, m.Number)
 	}
-	note(tx, row)
+	recordNotice(tx, row)
 }
 
 // notifyConcerned runs on the thread, for a new comment. Only members who can read it hear of it.
@@ -65,7 +65,7 @@ func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, aut
 	if sent.ReplyTo != 0 {
 		add(tx.Event(sent.ReplyTo).By, pb.PostNotice_REPLIED)
 	}
-	if since := tx.Now().Sub(time.UnixMilli(thread.NotifiedAt)); me != author && (since < 0 || since >= authorPace) {
+	if since := tx.Now().Sub(time.UnixMilli(thread.NotifiedAt)); me != author && (since < 0 || since >= authorNoticeInterval) {
 		thread.NotifiedAt = tx.Now().UnixMilli()
 		add(author, pb.PostNotice_COMMENTED)
 	}
@@ -76,10 +76,10 @@ func notifyConcerned(tx *entity.Tx, thread *pb.Thread, sent *pb.MessageSent, aut
 			row.Members = append(row.Members, standings[i].Reply.Number)
 		}
 	}
-	note(tx, row)
+	recordNotice(tx, row)
 }
 
-func note(tx *entity.Tx, row *pb.Noticed) {
+func recordNotice(tx *entity.Tx, row *pb.Noticed) {
 	if len(row.Members) > 0 {
 		noticed.Put(tx, pb.NoticedKey{Seq: tx.Head().Message}, row)
 	}
@@ -161,7 +161,7 @@ func tellWithdrawn(tx *entity.Tx, gone *pb.RecallNoticesRequest) {
 
 // withdrawExpired does a page of the work at once, because most ranges have no notices.
 func withdrawExpired(tx *entity.Tx, from, through uint64) {
-	left := goneAtOnce
+	left := deleteBatch
 	for key := range noticed.ScanRange(tx, pb.NoticedKey{Seq: from}, pb.NoticedKey{Seq: through + 1}) {
 		if left--; left < 0 {
 			tx.Continue(&pb.RecallExpiredRequest{From: key.Seq, Through: through})

@@ -12,8 +12,8 @@ import (
 // that all share cannot leave out whom one of them has blocked. Readers hear that something has changed, and ask.
 
 const (
-	// pace is the shortest time between two signals of a thread.
-	pace = time.Second
+	// signalInterval is the shortest time between two signals of a thread.
+	signalInterval = time.Second
 	// A thread is busy above maxChanges a minute, which nobody can read, or if its members would ask for more than
 	// maxAsked pages a minute, had they all opened it.
 	maxChanges = 300
@@ -37,10 +37,10 @@ func changed(tx *entity.Tx, thread *pb.Thread) {
 
 func signal(tx *entity.Tx, thread *pb.Thread) {
 	last := time.UnixMilli(thread.AnnouncedAt)
-	if !last.After(tx.Now()) && tx.Now().Sub(last) < pace { // A time in the future is from a wrong clock.
+	if !last.After(tx.Now()) && tx.Now().Sub(last) < signalInterval { // A time in the future is from a wrong clock.
 		if !thread.Due {
 			thread.Due = true
-			tx.TellAtAnonymous(nil, last.Add(pace), &pb.AnnounceCommentsRequest{})
+			tx.TellAtAnonymous(nil, last.Add(signalInterval), &pb.AnnounceCommentsRequest{})
 		}
 		return
 	}

@@ -16,7 +16,7 @@ var (
 		About: "bounds the phone numbers that a person can look for within 10 days, so that nobody can try all of them. 20,000: four full address books."})
 	maxFirstLookups = entity.NewInt("max_first_contact_lookups", 2_000, entity.Setting[int]{Unit: "numbers", Min: 0, Max: 1_000_000,
 		About: "is the same limit for the first 7 days of an account, because accounts are created to try numbers. 2,000: more than most address books have."})
-	lookEvery = entity.NewDuration("contact_search_interval", 12*time.Hour, entity.Setting[time.Duration]{Min: time.Minute, Max: 30 * day,
+	lookupInterval = entity.NewDuration("contact_search_interval", 12*time.Hour, entity.Setting[time.Duration]{Min: time.Minute, Max: 30 * day,
 		About: "is how long after a search for somebody's contacts the next one begins, when one of their devices connects. 12 h: a search takes less than 0.1 ms of CPU time for each contact who is not here."})
 )
 
@@ -74,11 +74,11 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 	if len(fresh) == 0 {
 		return &pb.ImportContactsResponse{}, nil
 	}
-	if err := charge(tx, book, len(fresh)); err != nil {
+	if err := chargeLookups(tx, book, len(fresh)); err != nil {
 		return nil, err
 	}
 	if book.LookAt == 0 {
-		book.LookAt = tx.Now().Add(lookEvery.Of(tx)).UnixMilli()
+		book.LookAt = tx.Now().Add(lookupInterval.Of(tx)).UnixMilli()
 	}
 	books.Put(tx, book)
 	for page := range slices.Chunk(fresh, pageNumbers) {
@@ -87,8 +87,8 @@ func importAll(tx *entity.Tx, req *pb.ImportContactsRequest) (*pb.ImportContacts
 	return &pb.ImportContactsResponse{}, nil
 }
 
-// charge counts new numbers against the limits. Forgetting them does not give lookups back.
-func charge(tx *entity.Tx, book *pb.ContactBook, fresh int) error {
+// chargeLookups counts new numbers against the limits. Forgetting them does not give lookups back.
+func chargeLookups(tx *entity.Tx, book *pb.ContactBook, fresh int) error {
 	account, _ := user.Accounts.Get(tx)
 	most, age := maxLookups.Of(tx), tx.Now().Sub(time.UnixMilli(account.GetCreatedAt()))
 	if age < firstDays {
@@ -117,9 +117,9 @@ func look(tx *entity.Tx, req *pb.LookForNumbersRequest) (*pb.LookForNumbersRespo
 	}
 	numbers, next := req.Numbers, ""
 	if numbers == nil {
-		numbers, next = missing(tx, req.After)
+		numbers, next = unmatchedNumbers(tx, req.After)
 	}
-	own, _ := owns.Get(tx)
+	own, _ := ownNumber.Get(tx)
 	each := make([]*pb.FindNumberRequest, 0, len(numbers))
 	for _, number := range numbers {
 		each = append(each, &pb.FindNumberRequest{Number: number, OwnNumber: own.GetNumber()})
@@ -127,7 +127,7 @@ func look(tx *entity.Tx, req *pb.LookForNumbersRequest) (*pb.LookForNumbersRespo
 	found := false
 	for i, one := range entity.AskAll[*pb.FindNumberResponse](tx, each) {
 		if one.Err == nil && one.Reply.UserId != "" { // Who cannot be read now is looked for again later.
-			found = discover(tx, numbers[i], one.Reply.UserId, req.Numbers == nil) || found
+			found = addMatch(tx, numbers[i], one.Reply.UserId, req.Numbers == nil) || found
 		}
 	}
 	if found {
@@ -139,9 +139,9 @@ func look(tx *entity.Tx, req *pb.LookForNumbersRequest) (*pb.LookForNumbersRespo
 	return resp, nil
 }
 
-// missing returns the numbers of the next page of which nobody was found, and where the page
+// unmatchedNumbers returns the numbers of the next page of which nobody was found, and where the page
 // after it begins; empty: it is the last one.
-func missing(tx *entity.Tx, after string) (numbers []string, next string) {
+func unmatchedNumbers(tx *entity.Tx, after string) (numbers []string, next string) {
 	rows := 0
 	for key, row := range imported.ScanAfter(tx, nil, pb.ImportedContactKey{Number: after}) {
 		if row.UserId == "" && !row.Spent {
@@ -154,9 +154,9 @@ func missing(tx *entity.Tx, after string) (numbers []string, next string) {
 	return numbers, ""
 }
 
-// discover adds somebody who was found to the contacts, and reports whether that has changed them.
+// addMatch adds somebody who was found to the contacts, and reports whether that has changed them.
 // later means that an earlier search has not found them.
-func discover(tx *entity.Tx, number, id string, later bool) bool {
+func addMatch(tx *entity.Tx, number, id string, later bool) bool {
 	key := pb.ImportedContactKey{Number: number}
 	row := imported.Edit(tx, key)
 	if !imported.Has(tx, key) || row.Spent || row.UserId == id || id == tx.Caller().User {

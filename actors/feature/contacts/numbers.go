@@ -16,22 +16,22 @@ var foundAfter = entity.NewDuration("contact_appears_within", 6*time.Hour, entit
 	About: "is the longest time until others can find somebody by a phone number that is new here. The time is random, so that nobody learns when they signed up."})
 
 var (
-	owns    = entity.OneRow[pb.OwnNumber]()
-	holders = entity.OneRow[pb.NumberHolder]()
+	ownNumber = entity.OneRow[pb.OwnNumber]()
+	holders   = entity.OneRow[pb.NumberHolder]()
 )
 
 // connected runs when a device connects: it takes the phone number from the token, and looks for
 // contacts again if the last time was long ago. If the device is refused, nothing of it happens.
 func connected(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if req.PhoneNumber != 0 {
-		prove(tx, tx.HashPhone(req.PhoneNumber), req.IssuedAt)
+		recordVerifiedNumber(tx, tx.HashPhone(req.PhoneNumber), req.IssuedAt)
 	}
 	book, _ := books.Get(tx)
 	if book.GetImported() == 0 || book.LookAt > tx.Now().UnixMilli() {
 		return nil
 	}
 	book = book.CloneVT()
-	book.LookAt = tx.Now().Add(lookEvery.Of(tx)).UnixMilli()
+	book.LookAt = tx.Now().Add(lookupInterval.Of(tx)).UnixMilli()
 	books.Put(tx, book)
 	tx.Continue(&pb.LookForNumbersRequest{})
 	return nil
@@ -40,16 +40,16 @@ func connected(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 // renumbered takes the phone number from the credentials of somebody who signs in here.
 func renumbered(tx *entity.Tx, _ *pb.CredentialsChanged) error {
 	if user.Credentials.Has(tx) {
-		old, _ := owns.Get(tx)
-		prove(tx, user.Credential(tx, pb.Credential_PHONE).GetName(), max(tx.Now().Unix(), old.GetIssuedAt()+1))
+		old, _ := ownNumber.Get(tx)
+		recordVerifiedNumber(tx, user.Credential(tx, pb.Credential_PHONE).GetName(), max(tx.Now().Unix(), old.GetIssuedAt()+1))
 	}
 	return nil
 }
 
-// prove notes that a token has a phone number. Only a newer token than the last one counts, because
+// recordVerifiedNumber notes that a token has a phone number. Only a newer token than the last one counts, because
 // other devices may still have one with an earlier number.
-func prove(tx *entity.Tx, number string, issued int64) {
-	old, _ := owns.Get(tx)
+func recordVerifiedNumber(tx *entity.Tx, number string, issued int64) {
+	old, _ := ownNumber.Get(tx)
 	if issued <= old.GetIssuedAt() || number == old.GetNumber() {
 		return
 	}
@@ -66,7 +66,7 @@ func prove(tx *entity.Tx, number string, issued int64) {
 
 // replaceOwn gives the user another number, or none, and takes the old one out of their profile.
 func replaceOwn(tx *entity.Tx, number string, issued int64) {
-	owns.Put(tx, &pb.OwnNumber{Number: number, IssuedAt: issued})
+	ownNumber.Put(tx, &pb.OwnNumber{Number: number, IssuedAt: issued})
 	if p := user.Profiles.Edit(tx); p.PhoneNumber != "" {
 		p.PhoneNumber = ""
 		user.Profiles.Put(tx, p)
@@ -79,7 +79,7 @@ func shows(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	if req.GetPhoneNumber() == "" {
 		return nil
 	}
-	own, _ := owns.Get(tx)
+	own, _ := ownNumber.Get(tx)
 	if digits, ok := entity.ParsePhoneNumber(req.GetPhoneNumber()); !ok || tx.HashPhone(digits) != own.GetNumber() {
 		return entity.Errorf(entity.Invalid, "you can show only the number with which you sign in; begin it with + and the country")
 	}
@@ -117,14 +117,14 @@ func hold(tx *entity.Tx, req *pb.HoldNumberRequest) (*pb.HoldNumberResponse, err
 
 // erased gives up the phone number of an erased person.
 func erased(tx *entity.Tx, _ *pb.AccountErased) error {
-	if own, _ := owns.Get(tx); own.GetNumber() != "" {
+	if own, _ := ownNumber.Get(tx); own.GetNumber() != "" {
 		user.PropagateErasure(tx, entity.Name(tx.Self().Tenant, own.Number))
 	}
 	return nil
 }
 
 func lose(tx *entity.Tx, req *pb.LoseNumberRequest) (*pb.LoseNumberResponse, error) {
-	if old, _ := owns.Get(tx); old.GetNumber() == req.Number && old.GetIssuedAt() == req.IssuedAt {
+	if old, _ := ownNumber.Get(tx); old.GetNumber() == req.Number && old.GetIssuedAt() == req.IssuedAt {
 		replaceOwn(tx, "", old.IssuedAt) // The same token must not claim it again.
 	}
 	return &pb.LoseNumberResponse{}, nil

@@ -46,7 +46,7 @@ func connect(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResp
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	if err := requireAlive(tx, req.IssuedAt); err != nil {
+	if err := requireUnrevoked(tx, req.IssuedAt); err != nil {
 		return nil, err
 	}
 	return register(tx, req)
@@ -62,11 +62,11 @@ func register(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceRes
 	if err := user.ValidateDevice(req.Model, req.Os, req.Sdk, req.App); err != nil {
 		return nil, err
 	}
-	extra, err := makeRoom(tx, req.Os)
+	extra, err := evictForDevice(tx, req.Os)
 	if err != nil {
 		return nil, err
 	}
-	return &pb.ConnectDeviceResponse{UserCreated: user.SignUp(tx), DeviceAdded: note(tx, req, extra), Required: user.Required(tx)}, nil
+	return &pb.ConnectDeviceResponse{UserCreated: user.SignUp(tx), DeviceAdded: storeDevice(tx, req, extra), Required: user.Required(tx)}, nil
 }
 
 func requirements(v *entity.View, _ *pb.RequirementsRequest) (*pb.RequirementsResponse, error) {
@@ -79,8 +79,8 @@ func requirements(v *entity.View, _ *pb.RequirementsRequest) (*pb.RequirementsRe
 	}, nil
 }
 
-// note stores the description of the caller's device, and reports whether the device is new.
-func note(tx *entity.Tx, req *pb.ConnectDeviceRequest, extra bool) bool {
+// storeDevice stores the description of the caller's device, and reports whether the device is new.
+func storeDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest, extra bool) bool {
 	id := tx.Caller().Device
 	key := pb.DeviceKey{Device: id}
 	row := &pb.Device{

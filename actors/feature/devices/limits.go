@@ -21,13 +21,13 @@ var (
 		About: "refuses a device above max_devices_per_platform. false: the one that has not connected for the longest time is signed out."})
 )
 
-// makeRoom makes room for the caller's device, among those with its operating system and in the whole list.
+// evictForDevice makes room for the caller's device, among those with its operating system and in the whole list.
 // A device that waits for trust may be a thief's. It takes nobody's place yet, and is extra if it needs one.
-func makeRoom(tx *entity.Tx, os string) (extra bool, err error) {
+func evictForDevice(tx *entity.Tx, os string) (extra bool, err error) {
 	mine, listed := user.Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device})
 	kind, placed := platform(cmp.Or(os, mine.GetOs())), listed && !mine.Extra
 	if most := maxPerPlatform.Of(tx); most != 0 && kind != "" && !(placed && kind == platform(mine.Os)) {
-		for _, id := range surplus(tx, most, kind) {
+		for _, id := range evictionCandidates(tx, most, kind) {
 			if refuseNewest.Of(tx) && kind != platform(mine.GetOs()) {
 				return false, entity.Errorf(entity.Denied, "you are signed in on too many devices of this kind (at most %d); sign one of them out first", most)
 			}
@@ -40,7 +40,7 @@ func makeRoom(tx *entity.Tx, os string) (extra bool, err error) {
 	if placed {
 		return false, nil
 	}
-	for _, id := range surplus(tx, maxDevices.Of(tx), "") {
+	for _, id := range evictionCandidates(tx, maxDevices.Of(tx), "") {
 		if user.DeviceOnProbation(tx, tx.Caller().Device) {
 			return true, nil
 		}
@@ -70,9 +70,9 @@ func replace(tx *entity.Tx, id string) {
 	user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: id, Replaced: true}, pb.SecurityEntry_SIGNED_OUT)
 }
 
-// surplus returns the devices of a platform ("": of all) that have to go so that the caller's fits: those
+// evictionCandidates returns the devices of a platform ("": of all) that have to go so that the caller's fits: those
 // that have not connected for the longest time. Extra ones have no place that they could give.
-func surplus(tx *entity.Tx, most int, of string) (ids []string) {
+func evictionCandidates(tx *entity.Tx, most int, of string) (ids []string) {
 	connectedAt := map[string]int64{}
 	for key, d := range user.Devices.Scan(tx, nil) {
 		if key.Device == tx.Caller().Device || d.Extra || of != "" && platform(d.Os) != of {

@@ -13,9 +13,9 @@ import (
 // second. Such tokens are called dead. The gateway calls Devices.Connect before a device can
 // do anything. The unit is seconds because most tokens contain their issue time in seconds.
 
-// justNow is the maximum age, in seconds, of a token that was issued for the current
+// freshTokenSeconds is the maximum age, in seconds, of a token that was issued for the current
 // connection.
-const justNow = 60
+const freshTokenSeconds = 60
 
 // signOut makes all tokens dead that a device has now. The gateway receives the event, and
 // closes the connections of the device.
@@ -54,10 +54,10 @@ func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 	return nil
 }
 
-// requireAlive returns an error if the caller's token is dead. issued is the second in which
+// requireUnrevoked returns an error if the caller's token is dead. issued is the second in which
 // the token was issued, or 0 if the token does not contain it. The error code Expired tells
 // the client that it can connect with a new token.
-func requireAlive(tx *entity.Tx, issued int64) error {
+func requireUnrevoked(tx *entity.Tx, issued int64) error {
 	dead, ok := user.SignedOut.Get(tx)
 	if !ok {
 		return nil
@@ -71,7 +71,7 @@ func requireAlive(tx *entity.Tx, issued int64) error {
 		return nil // All tokens from before the sign-out have expired.
 	case issued == 0:
 		return entity.Errorf(entity.Unauthorized, "this device was signed out, and its token has no claim iat to show that it was issued later")
-	case last > now+leeway && max(issued-now, now-issued) <= justNow:
+	case last > now+leeway && max(issued-now, now-issued) <= freshTokenSeconds:
 		// The server's clock was ahead when the device was signed out. This token was issued
 		// just now, so it cannot be older.
 		dead = user.SignedOut.Edit(tx)

@@ -81,7 +81,7 @@ func left(tx *entity.Tx, req *pb.DialogLeftRequest) (*pb.DialogLeftResponse, err
 func remove(tx *entity.Tx, id uint64, row *pb.Dialog) {
 	old, known := user.Dialogs.Get(tx, pb.DialogKey{Conversation: id})
 	if old.GetSettings().GetPinned() != 0 {
-		place(tx, id, 0)
+		setPinPosition(tx, id, 0)
 	}
 	row.Left, row.Peer = true, old.GetPeer()
 	user.Dialogs.Put(tx, pb.DialogKey{Conversation: id}, row)

@@ -14,8 +14,8 @@ import (
 // one for each dialog.
 const spareReads = 100
 
-// A listed is a dialog with the values that decide its place in the list.
-type listed struct {
+// A listEntry is a dialog with the values that decide its place in the list.
+type listEntry struct {
 	item *pb.DialogItem
 	rank uint32 // its place among the pinned dialogs if they come first; otherwise MaxUint32
 }
@@ -34,13 +34,13 @@ func list(v *entity.View, req *pb.ListDialogsRequest) (*pb.ListDialogsResponse, 
 	if err != nil {
 		return nil, err
 	}
-	room := roomFor(req.People)
+	room := budgetFor(req.People)
 	limit = min(limit, entity.QueryAsks.Of(v)/2/room.asks) // The other half is for the order.
 	resp := &pb.ListDialogsResponse{}
 	if req.Totals {
 		resp.Totals = &pb.UnreadTotals{}
 	}
-	all, end := part(v, req, from.part, (limit+1)*room.asks, resp.Totals)
+	all, end := loadPartition(v, req, from.part, (limit+1)*room.asks, resp.Totals)
 	if end != 0 {
 		resp.Cursor = cursor{part: end}.String()
 	}
@@ -53,7 +53,7 @@ func list(v *entity.View, req *pb.ListDialogsRequest) (*pb.ListDialogsResponse, 
 
 // fill adds the dialogs after a cursor to the page, with their state, until the page is full.
 // If there are more dialogs, it sets the cursor of the next page.
-func fill(v *entity.View, resp *pb.ListDialogsResponse, all []listed, from cursor, limit, bytes int) {
+func fill(v *entity.View, resp *pb.ListDialogsResponse, all []listEntry, from cursor, limit, bytes int) {
 	for i, l := range all {
 		if from.id != 0 && order(l, from.at()) <= 0 {
 			continue
@@ -74,10 +74,10 @@ func fill(v *entity.View, resp *pb.ListDialogsResponse, all []listed, from curso
 	}
 }
 
-// part returns the dialogs after a conversation id, in the order of the list. It returns as
+// loadPartition returns the dialogs after a conversation id, in the order of the list. It returns as
 // many as one request may query, which is all of them for almost every user. If there are
 // more, end is the conversation id of the last one that it read; otherwise it is 0.
-func part(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, totals *pb.UnreadTotals) (all []listed, end uint64) {
+func loadPartition(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, totals *pb.UnreadTotals) (all []listEntry, end uint64) {
 	left := min(entity.QueryAsks.Of(v)-page, entity.StepReads.Of(v)-spareReads)
 	last := after
 	for key, d := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: after}) {
@@ -87,11 +87,11 @@ func part(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, to
 		}
 		left--
 		last = key.Conversation
-		asks, shown := !d.Left && d.Side == pb.Side_ASKED, lists(req, d)
+		asks, shown := !d.Left && d.Side == pb.Side_ASKED, matchesFilter(req, d)
 		if !shown && (!asks || totals == nil) {
 			continue
 		}
-		l := listed{itemOf(last, d), math.MaxUint32}
+		l := listEntry{itemOf(last, d), math.MaxUint32}
 		if place := d.GetSettings().GetPinned(); req.PinnedFirst && place != 0 {
 			l.rank = place
 		}
@@ -99,7 +99,7 @@ func part(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, to
 		if err != nil { // The user is not, or no longer, a member; the conversation will tell the dialog.
 			seen = &pb.GlanceResponse{}
 		}
-		if asks && seen.At == 0 && !damaged(err) { // The other person has not written yet.
+		if asks && seen.At == 0 && !isCorruption(err) { // The other person has not written yet.
 			continue
 		}
 		if asks && totals != nil {
@@ -108,7 +108,7 @@ func part(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, to
 		if !shown {
 			continue
 		}
-		l.item.At = placeOf(v, d, seen.At)
+		l.item.At = sortTime(v, d, seen.At)
 		if totals != nil {
 			count(totals, seen, d.GetSettings(), v.Now().UnixMilli())
 		}
@@ -118,16 +118,16 @@ func part(v *entity.View, req *pb.ListDialogsRequest, after uint64, page int, to
 	return all, end
 }
 
-// placeOf returns the time by which a dialog is sorted, given that of its last message.
-func placeOf(v *entity.View, d *pb.Dialog, last int64) int64 {
+// sortTime returns the time by which a dialog is sorted, given that of its last message.
+func sortTime(v *entity.View, d *pb.Dialog, last int64) int64 {
 	if d.JoinedAt > v.Now().UnixMilli() { // The server's clock was ahead when they joined.
 		return last
 	}
 	return max(d.JoinedAt, last)
 }
 
-// lists reports whether a request selects a dialog.
-func lists(req *pb.ListDialogsRequest, d *pb.Dialog) bool {
+// matchesFilter reports whether a request selects a dialog.
+func matchesFilter(req *pb.ListDialogsRequest, d *pb.Dialog) bool {
 	if d.Left || d.Side == pb.Side_ASKED || req.Requests {
 		return !d.Left && req.Requests == (d.Side == pb.Side_ASKED)
 	}
@@ -137,7 +137,7 @@ func lists(req *pb.ListDialogsRequest, d *pb.Dialog) bool {
 	return d.GetSettings().GetArchived() == req.Archived
 }
 
-func order(a, b listed) int {
+func order(a, b listEntry) int {
 	return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.item.At, a.item.At), cmp.Compare(a.item.ConversationId, b.item.ConversationId))
 }
 
@@ -163,12 +163,12 @@ func count(t *pb.UnreadTotals, seen *pb.GlanceResponse, s *pb.DialogSettings, no
 func stateOf(v *entity.View, req *pb.StateRequest) *pb.StateResponse {
 	resp, err := entity.Ask[*pb.StateResponse](v, req)
 	if err != nil {
-		return &pb.StateResponse{Reset_: req.Since != 0 && damaged(err)} // The device must not believe that it has everything.
+		return &pb.StateResponse{Reset_: req.Since != 0 && isCorruption(err)} // The device must not believe that it has everything.
 	}
 	return resp
 }
 
-func damaged(err error) bool { return err != nil && entity.Public(err).Code == entity.Damaged }
+func isCorruption(err error) bool { return err != nil && entity.Public(err).Code == entity.Damaged }
 
 // A cursor is the end of a page: the part, and the last dialog in it. If id is 0, the next
 // page begins at the start of the part.
@@ -179,8 +179,8 @@ type cursor struct {
 	id   uint64
 }
 
-func (c cursor) at() listed {
-	return listed{&pb.DialogItem{ConversationId: c.id, At: c.time}, c.rank}
+func (c cursor) at() listEntry {
+	return listEntry{&pb.DialogItem{ConversationId: c.id, At: c.time}, c.rank}
 }
 
 func (c cursor) String() string {

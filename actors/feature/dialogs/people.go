@@ -20,17 +20,17 @@ const (
 	stateAsks = 2
 )
 
-// A room is the space that a page has for dialogs, and the number of queries that it needs.
-type room struct {
+// A pageBudget is the space that a page has for dialogs, and the number of queries that it needs.
+type pageBudget struct {
 	bytes int // for all dialogs together
 	asks  int // for one dialog in the page and the person whom it names
 }
 
-func roomFor(people bool) room {
+func budgetFor(people bool) pageBudget {
 	if people {
-		return room{entity.MaxPageBytes - maxPeopleBytes, stateAsks + personAsks}
+		return pageBudget{entity.MaxPageBytes - maxPeopleBytes, stateAsks + personAsks}
 	}
-	return room{entity.MaxPageBytes, stateAsks}
+	return pageBudget{entity.MaxPageBytes, stateAsks}
 }
 
 // peopleIn returns the cards of the people whom dialogs name, beginning with the caller's own.

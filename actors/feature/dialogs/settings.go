@@ -55,13 +55,13 @@ func setPinned(tx *entity.Tx, req *pb.SetPinnedRequest) (*pb.SetPinnedResponse, 
 	if most := maxPinnedDialogs.Of(tx); req.Place > 0 && !isPinned && len(row.GetConversationIds()) >= most {
 		return nil, entity.Errorf(entity.TooLarge, "at most %d dialogs can be pinned", most)
 	}
-	place(tx, req.ConversationId, req.Place)
+	setPinPosition(tx, req.ConversationId, req.Place)
 	return &pb.SetPinnedResponse{}, nil
 }
 
-// place moves a dialog to a place among the pinned dialogs. The first place is 1, and a place
+// setPinPosition moves a dialog to a place among the pinned dialogs. The first place is 1, and a place
 // after the end means the last one. 0 unpins the dialog.
-func place(tx *entity.Tx, id uint64, at uint32) {
+func setPinPosition(tx *entity.Tx, id uint64, at uint32) {
 	row := pinned.Edit(tx)
 	before := slices.Clone(row.ConversationIds)
 	row.ConversationIds = slices.DeleteFunc(row.ConversationIds, func(other uint64) bool { return other == id })
@@ -105,7 +105,7 @@ func setHidden(tx *entity.Tx, req *pb.SetHiddenRequest) (*pb.SetHiddenResponse, 
 		return nil, err
 	}
 	if req.Hidden {
-		place(tx, req.ConversationId, 0)
+		setPinPosition(tx, req.ConversationId, 0)
 	}
 	change(tx, req.ConversationId, func(s *pb.DialogSettings) { s.Hidden = req.Hidden })
 	return &pb.SetHiddenResponse{}, nil

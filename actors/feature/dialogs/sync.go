@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// maxLooked is the maximum number of dialogs that are read for one page, whether they
+	// maxScanned is the maximum number of dialogs that are read for one page, whether they
 	// have changed or not.
-	maxLooked = 500
+	maxScanned = 500
 
 	// defaultEvents is the number of missed events of a dialog that are returned if the
 	// request does not set a number. They fill a screen.
@@ -35,7 +35,7 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 		return nil, err
 	case t.incarnation != v.Incarnation() || max(t.since, t.until) > v.Revision(): // The token belongs to other data.
 		resp.Reset_ = req.Token != ""
-		t = token{incarnation: v.Incarnation()}
+		t = syncToken{incarnation: v.Incarnation()}
 	}
 	if t.until == 0 {
 		t.until = v.Revision()
@@ -44,9 +44,9 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	if req.Events == 0 {
 		events = min(defaultEvents, conversation.HistoryPage.Of(v))
 	}
-	s := syncing{View: v, token: t, events: uint32(events), room: roomFor(req.People)}
+	s := syncPage{View: v, syncToken: t, events: uint32(events), pageBudget: budgetFor(req.People)}
 	if s.page(resp, limit); !resp.More {
-		s.token = token{incarnation: t.incarnation, since: t.until}
+		s.syncToken = syncToken{incarnation: t.incarnation, since: t.until}
 	}
 	resp.Token = s.seal(v)
 	if req.People {
@@ -59,17 +59,17 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	return resp, nil
 }
 
-// A syncing is a page that is being filled.
-type syncing struct {
+// A syncPage is a page that is being filled.
+type syncPage struct {
 	*entity.View
-	token
-	room
+	syncToken
+	pageBudget
 	events uint32
 }
 
-func (s *syncing) page(resp *pb.SyncResponse, limit int) {
+func (s *syncPage) page(resp *pb.SyncResponse, limit int) {
 	const glance = 1 // The query that checks whether a dialog has changed.
-	looked, bytes := min(maxLooked, entity.QueryAsks.Of(s)/(glance+s.room.asks)-1), 0
+	looked, bytes := min(maxScanned, entity.QueryAsks.Of(s)/(glance+s.pageBudget.asks)-1), 0
 	for key, d := range user.Dialogs.ScanAfter(s, nil, pb.DialogKey{Conversation: s.after}) {
 		if looked == 0 || len(resp.Dialogs) == limit {
 			resp.More = true
@@ -77,7 +77,7 @@ func (s *syncing) page(resp *pb.SyncResponse, limit int) {
 		}
 		looked--
 		if synced := s.dialog(key.Conversation, d); synced != nil {
-			if bytes += entity.EncodedSize(synced); bytes > s.room.bytes && len(resp.Dialogs) > 0 {
+			if bytes += entity.EncodedSize(synced); bytes > s.pageBudget.bytes && len(resp.Dialogs) > 0 {
 				resp.More = true
 				return
 			}
@@ -89,7 +89,7 @@ func (s *syncing) page(resp *pb.SyncResponse, limit int) {
 
 // dialog returns what has changed in a dialog, or nil if nothing has. It ignores changes in
 // commits after the one that the first page stored; the next sync returns them.
-func (s *syncing) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
+func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 	if d.Left {
 		if s.since == 0 || !s.within(d.Stamp) {
 			return nil
@@ -113,17 +113,17 @@ func (s *syncing) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 		Dialog: itemOf(id, d), Reset_: anew && s.since != 0 || got.Reset_,
 		Events: got.Events, More: got.More, Through: got.Through, Hidden: got.Hidden,
 	}
-	synced.Dialog.State, synced.Dialog.Info, synced.Dialog.At = got.State, got.Info, placeOf(s.View, d, got.At)
+	synced.Dialog.State, synced.Dialog.Info, synced.Dialog.At = got.State, got.Info, sortTime(s.View, d, got.At)
 	return synced
 }
 
 // within reports whether this sync includes a commit.
-func (s *syncing) within(stamp uint64) bool { return stamp > s.since && stamp <= s.until }
+func (s *syncPage) within(stamp uint64) bool { return stamp > s.since && stamp <= s.until }
 
-func (s *syncing) changed(id uint64) bool {
+func (s *syncPage) changed(id uint64) bool {
 	if s.UnchangedSince(entity.Conversation(s.Self().Tenant, id), s.since) {
 		return false
 	}
 	seen, err := entity.Ask[*pb.GlanceResponse](s.View, &pb.GlanceRequest{ConversationId: id, Since: s.since, Until: s.until})
-	return seen.GetChanged() || damaged(err)
+	return seen.GetChanged() || isCorruption(err)
 }

@@ -10,13 +10,13 @@ import (
 	"kith/actors/entity"
 )
 
-// A token describes what a device has received: all changes in the commits up to since.
+// A syncToken describes what a device has received: all changes in the commits up to since.
 // Between two pages of a sync, until is the last commit that the sync includes, and after is
 // the last dialog that was read.
 //
 // Clients get it encrypted, and never the same text twice. Stamps count the commits of the whole server, and on a quiet
 // one the commits after a request would tell whether its receiver has blocked the caller.
-type token struct {
+type syncToken struct {
 	incarnation         uint64 // identifies the data to which the stamps belong
 	since, until, after uint64
 }
@@ -28,7 +28,7 @@ const (
 )
 
 // seal returns an empty string if the user has no data yet.
-func (t token) seal(v *entity.View) string {
+func (t syncToken) seal(v *entity.View) string {
 	if t.since == 0 && t.until == 0 {
 		return ""
 	}
@@ -47,19 +47,19 @@ func checkOf(v *entity.View, salt, numbers []byte) []byte {
 }
 
 // openToken returns a token of no data for one that was changed, or made by another store or for another user.
-func openToken(v *entity.View, s string) (token, error) {
+func openToken(v *entity.View, s string) (syncToken, error) {
 	if _, unsealed := entity.SplitCursor(s, 4); s == "" || unsealed { // Devices may have kept one from before they were sealed.
-		return token{}, nil
+		return syncToken{}, nil
 	}
 	b, err := base64.RawURLEncoding.DecodeString(s)
 	if err != nil || len(b) != checkBytes+numbersBytes {
-		return token{}, entity.Errorf(entity.Invalid, "the token is invalid; use the token of the last response, or none to begin again")
+		return syncToken{}, entity.Errorf(entity.Invalid, "the token is invalid; use the token of the last response, or none to begin again")
 	}
 	check, numbers := b[:checkBytes], b[checkBytes:]
 	subtle.XORBytes(numbers, numbers, v.KeyedHash("sync pad", string(check)))
 	if !hmac.Equal(check, checkOf(v, check[:checkBytes/2], numbers)) {
-		return token{}, nil
+		return syncToken{}, nil
 	}
 	n := func(i int) uint64 { return binary.BigEndian.Uint64(numbers[8*i:]) }
-	return token{n(0), n(1), n(2), n(3)}, nil
+	return syncToken{n(0), n(1), n(2), n(3)}, nil
 }

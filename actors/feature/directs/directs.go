@@ -32,13 +32,13 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.Command(decline),
 	entity.Command(clear),
 	entity.After(sent),
-	entity.Before(answers[*pb.ReactRequest]),
-	entity.Before(waits[*pb.PinRequest]),
-	entity.Before(answers[*pb.UnpinRequest]),
-	entity.Before(answers[*pb.PollVoteRequest]),
-	entity.Before(waits[*pb.RevokeRequest]),
-	entity.Before(answers[*pb.SetAutoDeleteRequest]),
-	entity.Before(answers[*pb.SetProtectedRequest]),
+	entity.Before(acceptsRequest[*pb.ReactRequest]),
+	entity.Before(requiresAccepted[*pb.PinRequest]),
+	entity.Before(acceptsRequest[*pb.UnpinRequest]),
+	entity.Before(acceptsRequest[*pb.PollVoteRequest]),
+	entity.Before(requiresAccepted[*pb.RevokeRequest]),
+	entity.Before(acceptsRequest[*pb.SetAutoDeleteRequest]),
+	entity.Before(acceptsRequest[*pb.SetProtectedRequest]),
 
 	entity.After(ageChanged),
 	entity.Command(review),
@@ -49,10 +49,10 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 var silentRefusals = entity.NewBool("silent_refusals", true, entity.Setting[bool]{
 	About: "hides from people that somebody does not want to hear from them: they can write, but nobody reads it. false: they get an error, which is the same for all reasons."})
 
-// doors has what each of the two people has decided about the other.
-var doors = entity.TableBy[pb.DirectDoorKey]()
+// accessRows has what each of the two people has decided about the other.
+var accessRows = entity.TableBy[pb.DirectDoorKey]()
 
-func doorKey(v entity.Viewer, id string) pb.DirectDoorKey {
+func accessKey(v entity.Viewer, id string) pb.DirectDoorKey {
 	return pb.DirectDoorKey{User: entity.UserNumber(v.Self().Tenant, id)}
 }
 
@@ -61,7 +61,7 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	if me == other {
 		return nil, entity.Errorf(entity.Invalid, "user_id is your own; a direct conversation needs another person")
 	}
-	if door, _ := doors.Get(tx, doorKey(tx, me)); door.GetBlocked() {
+	if access, _ := accessRows.Get(tx, accessKey(tx, me)); access.GetBlocked() {
 		return nil, entity.Errorf(entity.Denied, "you have blocked this person: unblock them to write to them")
 	}
 	said, err := entity.Ask[*pb.ApproachDirectResponse](tx, &pb.ApproachDirectRequest{UserId: other, ConversationId: req.ConversationId})
@@ -82,7 +82,7 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	}
 	side := sideOf(tx, other, said)
 	if side == pb.Side_CLOSED && !silentRefusals.Of(tx) {
-		return nil, refused()
+		return nil, errRefused()
 	}
 	if meets && said.TooMany {
 		return nil, entity.Errorf(entity.TooLarge, "you have written to many people who do not know you; try again tomorrow")
@@ -92,7 +92,7 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	case !meets:
 		return resp, reopen(tx, mine, theirs, side)
 	case exists:
-		return resp, meetAnew(tx, mine, theirs, side, said.Asks)
+		return resp, restartAsStrangers(tx, mine, theirs, side, said.Asks)
 	}
 	info := &pb.Conversation{Type: pb.Conversation_DIRECT, CreatedAt: tx.Now().UnixMilli()}
 	if entity.IsAssistant(other) {
@@ -102,31 +102,31 @@ func open(tx *entity.Tx, req *pb.OpenDirectRequest) (*pb.OpenDirectResponse, err
 	return resp, conversation.InitDirect(tx, &pb.DirectOpened{UserIds: []string{me, other}}, me, other, side, said.Asks)
 }
 
-// meetAnew treats two people as strangers, although their ids have a conversation.
-func meetAnew(tx *entity.Tx, mine, theirs *pb.Member, side pb.Side, asks bool) error {
-	if err := takePart(tx, mine); err != nil {
+// restartAsStrangers treats two people as strangers, although their ids have a conversation.
+func restartAsStrangers(tx *entity.Tx, mine, theirs *pb.Member, side pb.Side, asks bool) error {
+	if err := openOwnSide(tx, mine); err != nil {
 		return err
 	}
 	return conversation.ResetSide(tx, theirs, side, asks)
 }
 
-func deleted() error {
+func errDeleted() error {
 	return entity.Errorf(entity.NotFound, "this person has deleted their account")
 }
 
-func refused() error {
+func errRefused() error {
 	return entity.Errorf(entity.Denied, "you cannot write to this person")
 }
 
 // sideOf returns the side that somebody has for the caller. Their answer may be some milliseconds
 // old. If they have blocked or unblocked the caller since then, the door is newer.
 func sideOf(tx *entity.Tx, other string, said *pb.ApproachDirectResponse) pb.Side {
-	door, _ := doors.Get(tx, doorKey(tx, other))
+	access, _ := accessRows.Get(tx, accessKey(tx, other))
 	side := said.Side
-	if door.GetSeq() > said.Seq {
-		side = door.Side
+	if access.GetSeq() > said.Seq {
+		side = access.Side
 	}
-	if (side == pb.Side_ASKED || said.ByGroup) && door.GetDeclined() {
+	if (side == pb.Side_ASKED || said.ByGroup) && access.GetDeclined() {
 		return pb.Side_CLOSED
 	}
 	return side
@@ -136,31 +136,31 @@ func sideOf(tx *entity.Tx, other string, said *pb.ApproachDirectResponse) pb.Sid
 // allow it by now. What is already open is closed only by a block.
 func reopen(tx *entity.Tx, mine, theirs *pb.Member, side pb.Side) error {
 	if conversation.SideOf(tx, mine) != pb.Side_SIDE_UNSPECIFIED || conversation.Of(tx).Silent == mine.Number {
-		if err := takePart(tx, mine); err != nil {
+		if err := openOwnSide(tx, mine); err != nil {
 			return err
 		}
 	}
 	if conversation.SideOf(tx, theirs) == pb.Side_CLOSED && side != pb.Side_CLOSED {
-		return turn(tx, theirs, side)
+		return setSide(tx, theirs, side)
 	}
 	return nil
 }
 
-// takePart opens the side of the caller, who has shown that they want the conversation.
-func takePart(tx *entity.Tx, me *pb.Member) error {
+// openOwnSide opens the side of the caller, who has shown that they want the conversation.
+func openOwnSide(tx *entity.Tx, me *pb.Member) error {
 	if info := conversation.Info.Edit(tx); info.Silent == me.Number {
 		info.Silent = 0
 		conversation.Info.Put(tx, info)
 	}
-	return turn(tx, me, pb.Side_SIDE_UNSPECIFIED)
+	return setSide(tx, me, pb.Side_SIDE_UNSPECIFIED)
 }
 
-// turn opens a side, or asks.
-func turn(tx *entity.Tx, m *pb.Member, side pb.Side) error {
-	key := doorKey(tx, m.UserId)
-	if door := doors.Edit(tx, key); side == pb.Side_SIDE_UNSPECIFIED && door.Declined {
-		door.Declined = false
-		doors.Put(tx, key, door)
+// setSide opens a side, or asks.
+func setSide(tx *entity.Tx, m *pb.Member, side pb.Side) error {
+	key := accessKey(tx, m.UserId)
+	if access := accessRows.Edit(tx, key); side == pb.Side_SIDE_UNSPECIFIED && access.Declined {
+		access.Declined = false
+		accessRows.Put(tx, key, access)
 	}
 	return conversation.SetSide(tx, m, side, false)
 }
@@ -168,7 +168,7 @@ func turn(tx *entity.Tx, m *pb.Member, side pb.Side) error {
 // approach runs on the other person. It asks for a shared conversation only if that can matter.
 func approach(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirectResponse, error) {
 	if user.IsErased(v) || req.UserId == user.ErasedID {
-		return nil, deleted()
+		return nil, errDeleted()
 	}
 	if v.Policy().Assistant(req.UserId) != nil {
 		return &pb.ApproachDirectResponse{}, nil
@@ -177,10 +177,10 @@ func approach(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirect
 		return nil, entity.Errorf(entity.NotFound, "there is nobody with the user id %s", req.UserId)
 	}
 	who := user.Requester{Caller: v.Caller()}
-	side, asks := approached(v, who)
+	side, asks := sideFor(v, who)
 	if asks && user.SharesGroup(v, req.UserId, req.ConversationId) {
 		who.Acquainted = true
-		side, asks = approached(v, who)
+		side, asks = sideFor(v, who)
 	}
 	resp := &pb.ApproachDirectResponse{Side: side, Asks: asks, Seq: v.Head().Seq, ByGroup: who.Acquainted}
 	if !asks {
@@ -191,9 +191,9 @@ func approach(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirect
 	return resp, err
 }
 
-// approached returns the user's side for somebody, and whether the user has to accept them first.
+// sideFor returns the user's side for somebody, and whether the user has to accept them first.
 // For somebody whom the user ignores, the latter is as if they did not.
-func approached(v entity.Viewer, who user.Requester) (side pb.Side, asks bool) {
+func sideFor(v entity.Viewer, who user.Requester) (side pb.Side, asks bool) {
 	switch user.DecideContact(v, who, pb.Act_SEND_MESSAGE) {
 	case user.ContactAllowed:
 		return pb.Side_SIDE_UNSPECIFIED, false
@@ -217,7 +217,7 @@ func unblocked(tx *entity.Tx, who *pb.PersonUnblocked) error {
 func tellPair(tx *entity.Tx, id string, blocked bool) {
 	t := tx.Self().Tenant
 	other := user.Requester{Caller: tx.Person(id)}
-	side, _ := approached(tx, other)
+	side, _ := sideFor(tx, other)
 	user.AddPairDataLocation(tx, tx.Caller().User, id)
 	tx.Tell(entity.Conversation(t, tx.DirectNumber(tx.Caller().User, id)), &pb.ShutDirectRequest{
 		UserId: id, Blocked: blocked, Seq: tx.Head().Seq, Side: side,
@@ -227,13 +227,13 @@ func tellPair(tx *entity.Tx, id string, blocked bool) {
 // shut runs on the conversation of the two, whether it exists or not. The caller has blocked or
 // unblocked the other person.
 func shut(tx *entity.Tx, req *pb.ShutDirectRequest) (*pb.ShutDirectResponse, error) {
-	key := doorKey(tx, tx.Caller().User)
-	door := doors.Edit(tx, key)
-	if door.Seq >= req.Seq {
+	key := accessKey(tx, tx.Caller().User)
+	access := accessRows.Edit(tx, key)
+	if access.Seq >= req.Seq {
 		return &pb.ShutDirectResponse{}, nil // The row is already newer.
 	}
-	door.Blocked, door.Seq, door.Side = req.Blocked, req.Seq, req.Side
-	doors.Put(tx, key, door)
+	access.Blocked, access.Seq, access.Side = req.Blocked, req.Seq, req.Side
+	accessRows.Put(tx, key, access)
 	me, here := conversation.Member(tx, tx.Caller().User)
 	asked := conversation.HasPendingRequest(tx, me)
 	switch {
@@ -242,11 +242,11 @@ func shut(tx *entity.Tx, req *pb.ShutDirectRequest) (*pb.ShutDirectResponse, err
 	case req.Blocked:
 		return &pb.ShutDirectResponse{}, conversation.SetSide(tx, me, pb.Side_CLOSED, asked)
 	case !asked && len(me.Readable) > 0: // They had accepted this person.
-		return &pb.ShutDirectResponse{}, turn(tx, me, pb.Side_SIDE_UNSPECIFIED)
-	case req.Side == pb.Side_CLOSED || req.Side == pb.Side_ASKED && door.Declined:
+		return &pb.ShutDirectResponse{}, setSide(tx, me, pb.Side_SIDE_UNSPECIFIED)
+	case req.Side == pb.Side_CLOSED || req.Side == pb.Side_ASKED && access.Declined:
 		return &pb.ShutDirectResponse{}, nil
 	default:
-		return &pb.ShutDirectResponse{}, turn(tx, me, req.Side)
+		return &pb.ShutDirectResponse{}, setSide(tx, me, req.Side)
 	}
 }
 

@@ -7,8 +7,8 @@ import (
 	"kith/actors/user"
 )
 
-// reviewedAtOnce is the number of dialogs that one Step looks at.
-const reviewedAtOnce = 100
+// reviewBatch is the number of dialogs that one Step looks at.
+const reviewBatch = 100
 
 func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) (err error) {
 	if changed.Rejudged {
@@ -19,7 +19,7 @@ func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) (err error) {
 
 // review names the people with whom the user has a conversation.
 func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsResponse, error) {
-	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	if err != nil {
 		return nil, err
 	}

@@ -63,33 +63,33 @@ func accept(tx *entity.Tx, _ *pb.AcceptDirectRequest) (*pb.AcceptDirectResponse,
 	if _, err := conversation.RequireMember(tx); err != nil {
 		return nil, err
 	}
-	return &pb.AcceptDirectResponse{}, answer(tx)
+	return &pb.AcceptDirectResponse{}, acceptImplicitly(tx)
 }
 
-// answer lets a caller take part who was asked or has been silent. Otherwise it does nothing.
-func answer(tx *entity.Tx) error {
+// acceptImplicitly lets a caller take part who was asked or has been silent. Otherwise it does nothing.
+func acceptImplicitly(tx *entity.Tx) error {
 	info := conversation.Of(tx)
 	if info.GetAsked() == 0 && info.GetSilent() == 0 {
 		return nil
 	}
 	if me, here := conversation.Member(tx, tx.Caller().User); here && (me.Number == info.Asked || me.Number == info.Silent) {
-		return takePart(tx, me)
+		return openOwnSide(tx, me)
 	}
 	return nil
 }
 
-// answers accepts a request before a command that the other person can notice.
-func answers[Req proto.Message](tx *entity.Tx, _ Req) error { return answer(tx) }
+// acceptsRequest accepts a request before a command that the other person can notice.
+func acceptsRequest[Req proto.Message](tx *entity.Tx, _ Req) error { return acceptImplicitly(tx) }
 
-// waits is answers for a command of which people do not expect that it accepts a request.
-func waits[Req proto.Message](tx *entity.Tx, _ Req) error {
+// requiresAccepted is acceptsRequest for a command of which people do not expect that it accepts a request.
+func requiresAccepted[Req proto.Message](tx *entity.Tx, _ Req) error {
 	if me, here := conversation.Member(tx, tx.Caller().User); here && conversation.HasPendingRequest(tx, me) {
-		return unanswered()
+		return errNotAccepted()
 	}
-	return answer(tx)
+	return acceptImplicitly(tx)
 }
 
-func unanswered() error {
+func errNotAccepted() error {
 	return entity.Errorf(entity.Denied, "accept or decline this request first")
 }
 
@@ -102,10 +102,10 @@ func decline(tx *entity.Tx, _ *pb.DeclineDirectRequest) (*pb.DeclineDirectRespon
 	case pb.Side_SIDE_UNSPECIFIED:
 		return nil, entity.Errorf(entity.Denied, "this conversation is not a request: block the other person if you do not want to hear from them")
 	case pb.Side_ASKED:
-		key := doorKey(tx, me.UserId)
-		door := doors.Edit(tx, key)
-		door.Declined = true
-		doors.Put(tx, key, door)
+		key := accessKey(tx, me.UserId)
+		access := accessRows.Edit(tx, key)
+		access.Declined = true
+		accessRows.Put(tx, key, access)
 	case pb.Side_CLOSED:
 		conversation.DiscardHistory(tx, me)
 	}
@@ -121,7 +121,7 @@ func clear(tx *entity.Tx, _ *pb.ClearDirectRequest) (*pb.ClearDirectResponse, er
 	case err != nil:
 		return nil, err
 	case conversation.HasPendingRequest(tx, me):
-		return nil, unanswered()
+		return nil, errNotAccepted()
 	case !conversation.Clearable(tx.Policy()) && conversation.Of(tx).Assistant == "": // An assistant has nothing to lose.
 		return nil, entity.Errorf(entity.Denied, "a conversation cannot be cleared for both people here; you can delete messages for yourself")
 	}
@@ -143,15 +143,15 @@ func sent(tx *entity.Tx, _ *pb.MessageSent) error {
 	case !here: // The server itself sends it.
 		return nil
 	case info.Asked == me.Number:
-		return answer(tx)
+		return acceptImplicitly(tx)
 	case info.Erased > 0 && conversation.Peer(tx, me) == nil:
-		return deleted()
+		return errDeleted()
 	case info.Members < 2 && !silentRefusals.Of(tx):
-		return refused()
+		return errRefused()
 	case info.Asked != 0 && tx.Head().Ordinal > info.AskedOrdinal+uint64(most):
 		return entity.Errorf(entity.Denied, "you can send %d messages until this person accepts your request", most)
 	case info.Silent == me.Number:
-		return takePart(tx, me)
+		return openOwnSide(tx, me)
 	}
 	return nil
 }

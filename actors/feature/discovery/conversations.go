@@ -49,7 +49,7 @@ func listingAt(v entity.Viewer, seq uint64) *listing {
 
 func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.Discovered, error) {
 	l := listingAt(v, req.Seq)
-	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Sought) || !isFit(v, l.holder) || l.host != "" && !isFit(v, l.host) {
+	if l == nil || conversation.Bans.Has(v, pb.BanKey{User: v.Caller().Number}) || !l.has(req.Sought) || !isDiscoverable(v, l.holder) || l.host != "" && !isDiscoverable(v, l.host) {
 		return nil, errNotListed()
 	}
 	if v.Caller().IsAnonymous() && !conversation.HasPublicPage(v) {
@@ -65,25 +65,25 @@ func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.Discovered, error)
 	return found, nil
 }
 
-// isFit reports whether strangers may be led to what somebody answers for.
-func isFit(v *entity.View, holder string) bool {
+// isDiscoverable reports whether strangers may be led to what somebody answers for.
+func isDiscoverable(v *entity.View, holder string) bool {
 	they, err := entity.Ask[*pb.PersonStandingResponse](v, &pb.PersonStandingRequest{UserId: holder})
 	return err == nil && !they.Minor && !they.Suspended
 }
 
 func review(tx *entity.Tx, req *pb.ReviewShelvedRequest) (*pb.ReviewShelvedResponse, error) {
-	seqs := slices.DeleteFunc(gatheringsAfter(tx, req.After, reviewedAtOnce), func(seq uint64) bool { return req.Through != 0 && seq > req.Through })
+	seqs := slices.DeleteFunc(gatheringsAfter(tx, req.After, reviewBatch), func(seq uint64) bool { return req.Through != 0 && seq > req.Through })
 	for _, seq := range seqs {
-		shelveGathering(tx, seq)
+		indexMeetup(tx, seq)
 	}
 	switch {
-	case len(seqs) < reviewedAtOnce:
+	case len(seqs) < reviewBatch:
 	case req.Through == 0: // It takes the place of an earlier walk.
 		tx.TellAtAnonymous(nil, tx.Now().Add(reviewPause), &pb.ReviewShelvedRequest{After: seqs[len(seqs)-1]})
 	default:
 		tx.Continue(&pb.ReviewShelvedRequest{After: seqs[len(seqs)-1], Through: req.Through})
 	}
-	return &pb.ReviewShelvedResponse{}, changed(tx, req)
+	return &pb.ReviewShelvedResponse{}, reindexNow(tx, req)
 }
 
 // founding leaves the work to the next Step, because a tribe has no settings yet at its first event.
@@ -94,34 +94,34 @@ func founding(tx *entity.Tx, req *pb.CreateTribeRequest) error {
 	return nil
 }
 
-// changed runs after an event that is emitted when the rows have changed.
-func changed[E entity.Message](tx *entity.Tx, _ E) error {
+// reindexNow runs after an event that is emitted when the rows have changed.
+func reindexNow[E entity.Message](tx *entity.Tx, _ E) error {
 	if is := conversation.Of(tx).GetType(); is == pb.Conversation_TRIBE || is == pb.Conversation_CHANNEL {
-		shelve(tx, &pb.Findable{ConversationId: tx.Self().ID}, listingOf(tx))
+		updateDirectory(tx, &pb.Findable{ConversationId: tx.Self().ID}, listingOf(tx))
 	}
 	return nil
 }
 
-// changes runs before the rows change, so it leaves the work to the next Step.
-func changes[M entity.Message](tx *entity.Tx, _ M) error {
-	if shelved.Has(tx, pb.ShelvedKey{}) {
+// reindexLater runs before the rows change, so it leaves the work to the next Step.
+func reindexLater[M entity.Message](tx *entity.Tx, _ M) error {
+	if indexed.Has(tx, pb.ShelvedKey{}) {
 		tx.Continue(&pb.ReviewShelvedRequest{})
 	}
 	return nil
 }
 
-// moves runs before somebody comes or goes. So a rank is one member late, and most joins cost only this look.
-func moves[M entity.Message](tx *entity.Tx, _ M) error {
-	if row, ok := shelved.Get(tx, pb.ShelvedKey{}); ok && row.Rank != rankOf(conversation.Of(tx).GetMembers()) {
+// beforeMemberChange runs before somebody comes or goes. So a rank is one member late, and most joins cost only this look.
+func beforeMemberChange[M entity.Message](tx *entity.Tx, _ M) error {
+	if row, ok := indexed.Get(tx, pb.ShelvedKey{}); ok && row.Rank != rankOf(conversation.Of(tx).GetMembers()) {
 		tx.Continue(&pb.ReviewShelvedRequest{})
 	}
 	return nil
 }
 
-// goes is moves for somebody who may be the last member.
-func goes[M entity.Message](tx *entity.Tx, req M) error {
+// beforeMemberExit is beforeMemberChange for somebody who may be the last member.
+func beforeMemberExit[M entity.Message](tx *entity.Tx, req M) error {
 	if conversation.Of(tx).GetMembers() == 1 {
-		return changes(tx, req)
+		return reindexLater(tx, req)
 	}
-	return moves(tx, req)
+	return beforeMemberChange(tx, req)
 }

@@ -14,10 +14,10 @@ import (
 // can compare several keys itself, and no word makes a shelf busy. A search reads all shelves, and waits for none of them.
 
 const (
-	// shelves is their number. Entries would have to move if it changed.
-	shelves = 16
-	// scannedAtOnce bounds the entries of one kind that a search looks at on one shelf.
-	scannedAtOnce = 64
+	// directoryShards is their number. Entries would have to move if it changed.
+	directoryShards = 16
+	// maxScanned bounds the entries of one kind that a search looks at on one shelf.
+	maxScanned = 64
 	// rankShift is where the rank begins in a place. The bits below it are the number of the entry.
 	rankShift = 56
 	// minuteShift is the same for the minute in a list by time. Only the end of that number fits below it.
@@ -33,8 +33,8 @@ var (
 	keyed   = entity.TableBy[pb.KeyedEntryKey]()
 )
 
-// shelfName has a space, which keeps it apart from usernames.
-func shelfName(shelf uint32) string { return fmt.Sprint("shelf ", shelf) }
+// shardName has a space, which keeps it apart from usernames.
+func shardName(shard uint32) string { return fmt.Sprint("shelf ", shard) }
 
 // listsOf returns the rows that put an entry, which may be nil, into its lists: first by rank, and then, for a gathering, by time.
 func listsOf(key pb.ShelfEntryKey, entry *pb.ShelfEntry) (rows []pb.KeyedEntryKey) {
@@ -110,7 +110,7 @@ func look(v *entity.View, req *pb.LookOnShelfRequest) (*pb.LookOnShelfResponse, 
 		if len(all.Keys) == 0 {
 			continue
 		}
-		first, left, wanted := all.Keys[0], scannedAtOnce, req.Limit
+		first, left, wanted := all.Keys[0], maxScanned, req.Limit
 		if req.ByTime {
 			first = timed(first)
 		}

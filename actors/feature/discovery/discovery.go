@@ -28,24 +28,24 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.Query(show),
 	entity.Command(review),
 	entity.Before(founding),
-	entity.After(changed[*pb.ChannelCreated]),
-	entity.After(changed[*pb.GroupChanged]),
+	entity.After(reindexNow[*pb.ChannelCreated]),
+	entity.After(reindexNow[*pb.GroupChanged]),
 	entity.After(tribeChanged[*pb.TribeChanged]),
 	entity.After(tribeChanged[*pb.TribeDissolving]),
 	entity.After(tribeChanged[*pb.TribeRestored]),
-	entity.After(changed[*pb.RoleChanged]),
-	entity.After(changed[*pb.AdminsChanged]),
+	entity.After(reindexNow[*pb.RoleChanged]),
+	entity.After(reindexNow[*pb.AdminsChanged]),
 	entity.After(expired),
 	entity.After(postChanged[*pb.GatheringChanged]),
 	entity.After(postChanged[*pb.PostChanged]),
 	entity.After(postChanged[*pb.MessageRevoked]),
-	entity.After(changes[*pb.GroupDissolved]),
-	entity.Before(changes[*pb.ForgetPersonRequest]),
-	entity.Before(moves[*pb.JoinRequest]), // In a channel or a large tribe no event says that somebody has come.
-	entity.Before(moves[*pb.InviteRequest]),
-	entity.Before(moves[*pb.DecideJoinRequestRequest]),
-	entity.Before(goes[*pb.LeaveRequest]),
-	entity.Before(goes[*pb.RemoveRequest]),
+	entity.After(reindexLater[*pb.GroupDissolved]),
+	entity.Before(reindexLater[*pb.ForgetPersonRequest]),
+	entity.Before(beforeMemberChange[*pb.JoinRequest]), // In a channel or a large tribe no event says that somebody has come.
+	entity.Before(beforeMemberChange[*pb.InviteRequest]),
+	entity.Before(beforeMemberChange[*pb.DecideJoinRequestRequest]),
+	entity.Before(beforeMemberExit[*pb.LeaveRequest]),
+	entity.Before(beforeMemberExit[*pb.RemoveRequest]),
 
 	entity.Command(setPage),
 	entity.Query(getPage),
@@ -66,7 +66,7 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	"words": {"", "pad", "hikers"}, "tag": {"", "kayak"}, "tags": {"kayak"}, "district": {"", "851fb467fffffff"}, "cursor": {""},
 }}}
 
-var offered = entity.NewBool("discovery", true, entity.Setting[bool]{
+var enabled = entity.NewBool("discovery", true, entity.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},
 	About: "lets strangers search for listed tribes, open channels, public gatherings and listed pages, and get recommendations. It also lists the public pages for search engines. " +
 		"What was made or changed while this was false is listed when it next changes. easemob: its apps decide themselves who finds what."})
@@ -79,8 +79,8 @@ var perMinute = entity.NewInt("discoveries_per_minute", 30, entity.Setting[int]{
 const (
 	// maxFound is the number of results in a page.
 	maxFound = 20
-	// readAtOnce bounds the hits that a page reads from their owners.
-	readAtOnce = 2 * maxFound
+	// readBatch bounds the hits that a page reads from their owners.
+	readBatch = 2 * maxFound
 )
 
 func find(tx *entity.Tx, req *pb.DiscoverRequest) (*pb.DiscoverResponse, error) {
@@ -95,7 +95,7 @@ func find(tx *entity.Tx, req *pb.DiscoverRequest) (*pb.DiscoverResponse, error) 
 }
 
 func requireOffered(tx *entity.Tx) error {
-	if !offered.Of(tx) {
+	if !enabled.Of(tx) {
 		return entity.Errorf(entity.Unsupported, "discovery is not offered here")
 	}
 	return user.RequireSelf(tx)
@@ -109,7 +109,7 @@ func spend(tx *entity.Tx) {
 
 // gather goes by the places of entries, which are keyed hashes. A full page ends at its last result, and not at a hidden hit after it.
 func gather(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverResponse, error) {
-	s, err := parseSought(req.Sought)
+	s, err := parseQuery(req.Sought)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func gather(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverRespon
 	}
 	kinds := []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_CHANNEL, pb.Discovered_GATHERING, pb.Discovered_PAGE}
 	switch {
-	case v.Caller().IsAnonymous() && (!offered.Of(v) || !conversation.PublicPagesEnabled(v)):
+	case v.Caller().IsAnonymous() && (!enabled.Of(v) || !conversation.PublicPagesEnabled(v)):
 		return nil, errNotListed()
 	case v.Caller().IsAnonymous():
 		kinds = kinds[:1]
@@ -130,12 +130,12 @@ func gather(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverRespon
 	}
 	kinds = slices.DeleteFunc(kinds, func(kind pb.Discovered_Kind) bool { return cmp.Or(s.GetKind(), kind) != kind })
 	var resp *pb.DiscoverResponse
-	v.Unlimited(func() { resp = pageOf(v, s, kinds, after[0]) }) // readAtOnce bounds it, at more queries than the smallest policy has.
+	v.Unlimited(func() { resp = pageOf(v, s, kinds, after[0]) }) // readBatch bounds it, at more queries than the smallest policy has.
 	return resp, nil
 }
 
-func pageOf(v *entity.View, s *sought, kinds []pb.Discovered_Kind, after uint64) *pb.DiscoverResponse {
-	hits, through := hitsOf(v, s, kinds, after, readAtOnce)
+func pageOf(v *entity.View, s *query, kinds []pb.Discovered_Kind, after uint64) *pb.DiscoverResponse {
+	hits, through := hitsOf(v, s, kinds, after, readBatch)
 	resp, limit := &pb.DiscoverResponse{}, int(min(cmp.Or(s.GetLimit(), maxFound), maxFound))
 	for _, hit := range hits {
 		found := read(v, hit.What, s.DiscoverRequest)
@@ -155,15 +155,15 @@ func pageOf(v *entity.View, s *sought, kinds []pb.Discovered_Kind, after uint64)
 }
 
 // hitsOf returns the first hits of all shelves after a place, and the place after which there may be more, or 0.
-func hitsOf(v *entity.View, s *sought, kinds []pb.Discovered_Kind, after uint64, limit int) (hits []*pb.ShelfHit, through uint64) {
+func hitsOf(v *entity.View, s *query, kinds []pb.Discovered_Kind, after uint64, limit int) (hits []*pb.ShelfHit, through uint64) {
 	var each []*pb.ShelfKeys
 	for _, kind := range kinds {
 		each = append(each, &pb.ShelfKeys{Keys: s.keys(v, kind)})
 	}
 	end, byTime := uint64(math.MaxUint64), s.GetKind() == pb.Discovered_GATHERING
-	for shelf := range uint32(shelves) {
+	for shard := range uint32(directoryShards) {
 		// What is on a damaged shelf is not found.
-		said, _ := entity.Ask[*pb.LookOnShelfResponse](v, &pb.LookOnShelfRequest{Shelf: shelfName(shelf + 1), Any: each, After: after, Limit: uint32(limit), ByTime: byTime})
+		said, _ := entity.Ask[*pb.LookOnShelfResponse](v, &pb.LookOnShelfRequest{Shelf: shardName(shard + 1), Any: each, After: after, Limit: uint32(limit), ByTime: byTime})
 		hits, end = append(hits, said.GetHits()...), min(end, cmp.Or(said.GetThrough(), end))
 	}
 	slices.SortFunc(hits, func(a, b *pb.ShelfHit) int { return cmp.Compare(a.Place, b.Place) })

@@ -10,8 +10,8 @@ import (
 	"kith/actors/pb"
 )
 
-// reviewedAtOnce is the number of gatherings that one Step looks at. Each has up to maxTimedKeys hashes.
-const reviewedAtOnce = 20
+// reviewBatch is the number of gatherings that one Step looks at. Each has up to maxTimedKeys hashes.
+const reviewBatch = 20
 
 // reviewPause is the time until the next ones. Nobody is charged for that work, and one person can have it done in each of their tribes.
 const reviewPause = 10 * time.Second
@@ -56,13 +56,13 @@ func postChanged[E interface {
 	GetSeq() uint64
 }](tx *entity.Tx, e E) error {
 	if conversation.Of(tx).GetType() == pb.Conversation_TRIBE {
-		shelveGathering(tx, e.GetSeq())
+		indexMeetup(tx, e.GetSeq())
 	}
 	return nil
 }
 
-func shelveGathering(tx *entity.Tx, seq uint64) {
-	shelve(tx, &pb.Findable{ConversationId: tx.Self().ID, Seq: seq}, gatheringListing(tx, seq))
+func indexMeetup(tx *entity.Tx, seq uint64) {
+	updateDirectory(tx, &pb.Findable{ConversationId: tx.Self().ID, Seq: seq}, gatheringListing(tx, seq))
 }
 
 // tribeChanged runs after an event that may concern all gatherings of a tribe.
@@ -73,7 +73,7 @@ func tribeChanged[E entity.Message](tx *entity.Tx, e E) error {
 	if len(gatheringsAfter(tx, 0, 1)) > 0 {
 		tx.Continue(&pb.ReviewShelvedRequest{})
 	}
-	return changed(tx, e)
+	return reindexNow(tx, e)
 }
 
 // expired looks only at the gatherings that have expired: it may run every second, and nobody pays for it.
@@ -90,7 +90,7 @@ func expired(tx *entity.Tx, e *pb.MessagesExpired) error {
 
 // gatheringsAfter returns the seqs of the next gatherings that are on a shelf, or may belong on one.
 func gatheringsAfter(v entity.Viewer, after uint64, most int) (seqs []uint64) {
-	for key := range shelved.ScanAfter(v, nil, pb.ShelvedKey{Post: after}) {
+	for key := range indexed.ScanAfter(v, nil, pb.ShelvedKey{Post: after}) {
 		if seqs = append(seqs, key.Post); len(seqs) == most {
 			break
 		}

@@ -18,8 +18,8 @@ const (
 	maxKeys = 300
 	// maxTimedKeys is the same for a gathering, whose keys have two lists each.
 	maxTimedKeys = 240
-	// maxSoughtKeys bounds the words that are looked up. The others are only compared with the hits.
-	maxSoughtKeys = 4
+	// maxQueryKeys bounds the words that are looked up. The others are only compared with the hits.
+	maxQueryKeys = 4
 	// maxTagBytes bounds the tag of a request. Those of tribes have 30 characters.
 	maxTagBytes = 120
 	// shownChars is how much of a description a result has.
@@ -45,7 +45,7 @@ func rankOf(members uint32) uint32 { return uint32(bits.LeadingZeros32(max(1, me
 
 // keys returns where a listing belongs, which may be nil. All of one holder are on one shelf, which can count them.
 func (l *listing) keys(v entity.Viewer) *pb.ShelfKeys {
-	if l == nil || !offered.Of(v) {
+	if l == nil || !enabled.Of(v) {
 		return &pb.ShelfKeys{}
 	}
 	all, seen, most := []uint64{}, map[string]bool{}, maxKeys
@@ -63,16 +63,16 @@ func (l *listing) keys(v entity.Viewer) *pb.ShelfKeys {
 		add("district", district.String())
 	}
 	for _, tag := range l.tags {
-		add("tag", plainTag(tag))
+		add("tag", normalizeTag(tag))
 	}
 	var terms text.Terms
 	terms.SplitAndJoin(l.words())
 	for i := 0; i < terms.Len() && len(all) < most; i++ {
-		for _, begun := range beginnings(terms.At(i), terms.Unspaced(i)) {
+		for _, begun := range prefixes(terms.At(i), terms.Unspaced(i)) {
 			add("word", begun)
 		}
 	}
-	return &pb.ShelfKeys{Keys: all, Shelf: uint32(all[0]%shelves) + 1, Rank: rankOf(l.members), Minute: l.minute}
+	return &pb.ShelfKeys{Keys: all, Shelf: uint32(all[0]%directoryShards) + 1, Rank: rankOf(l.members), Minute: l.minute}
 }
 
 func (l *listing) words() string { return l.name + "\n" + strings.Join(l.tags, "\n") + "\n" + l.text }
@@ -90,8 +90,8 @@ func districtsAround(area string) []geo.Area {
 	return nil
 }
 
-// plainTag returns a tag as it is compared.
-func plainTag(tag string) (plain string) {
+// normalizeTag returns a tag as it is compared.
+func normalizeTag(tag string) (plain string) {
 	var terms text.Terms
 	terms.Split(tag)
 	for i := range terms.Len() {
@@ -100,8 +100,8 @@ func plainTag(tag string) (plain string) {
 	return plain
 }
 
-// beginnings returns those beginnings of a term that have keys, the longest last. A word is looked up by the longest of its own.
-func beginnings(term []byte, unspaced bool) (all []string) {
+// prefixes returns those beginnings of a term that have keys, the longest last. A word is looked up by the longest of its own.
+func prefixes(term []byte, unspaced bool) (all []string) {
 	letters := []rune(string(term))
 	for _, n := range [...]int{1, 2, 3, 5} {
 		if n <= len(letters) && (n > 1 || unspaced || len(letters) == 1) {
@@ -113,12 +113,12 @@ func beginnings(term []byte, unspaced bool) (all []string) {
 
 // has reports whether a listing has all that a request names.
 func (l *listing) has(req *pb.DiscoverRequest) bool {
-	s, err := parseSought(req)
+	s, err := parseQuery(req)
 	if err != nil {
 		return false
 	}
 	_, has := s.phrases.Match(l.words())
-	return has && (s.tag == "" || slices.ContainsFunc(l.tags, func(tag string) bool { return plainTag(tag) == s.tag })) &&
+	return has && (s.tag == "" || slices.ContainsFunc(l.tags, func(tag string) bool { return normalizeTag(tag) == s.tag })) &&
 		(s.district == 0 || slices.Contains(districtsAround(l.area), s.district))
 }
 
@@ -131,15 +131,15 @@ func (l *listing) shown() *pb.Discovered {
 	return found
 }
 
-// A sought is a request that has been checked.
-type sought struct {
+// A query is a request that has been checked.
+type query struct {
 	*pb.DiscoverRequest
 	phrases  *text.Query
 	tag      string
 	district geo.Area
 }
 
-func parseSought(req *pb.DiscoverRequest) (*sought, error) {
+func parseQuery(req *pb.DiscoverRequest) (*query, error) {
 	phrases, err := text.ParseQuery(req.GetWords(), text.MatchOptions{Prefix: true})
 	if err != nil {
 		return nil, err
@@ -148,7 +148,7 @@ func parseSought(req *pb.DiscoverRequest) (*sought, error) {
 		return nil, entity.Errorf(entity.TooLarge, "no tag is so long")
 	}
 	district, err := parseDistrict(req.GetDistrict())
-	s := &sought{req, phrases, plainTag(req.GetTag()), district}
+	s := &query{req, phrases, normalizeTag(req.GetTag()), district}
 	switch {
 	case req.GetWords() != "" && len(phrases.Words()) == 0, req.GetTag() != "" && s.tag == "":
 		return nil, entity.Errorf(entity.Invalid, "a word or a tag needs a letter, a digit or a symbol")
@@ -171,10 +171,10 @@ func parseDistrict(cell string) (geo.Area, error) {
 	return district, nil
 }
 
-func (s *sought) isEmpty() bool { return s.GetWords() == "" && s.tag == "" && s.district == 0 }
+func (s *query) isEmpty() bool { return s.GetWords() == "" && s.tag == "" && s.district == 0 }
 
 // keys returns the keys that a hit of a kind must have, first those that are probably rare.
-func (s *sought) keys(v entity.Viewer, kind pb.Discovered_Kind) (all []uint64) {
+func (s *query) keys(v entity.Viewer, kind pb.Discovered_Kind) (all []uint64) {
 	if s.district != 0 {
 		all = append(all, keyOf(v, kind, "district", s.district.String()))
 	}
@@ -183,8 +183,8 @@ func (s *sought) keys(v entity.Viewer, kind pb.Discovered_Kind) (all []uint64) {
 	}
 	words := s.phrases.Words()
 	slices.SortStableFunc(words, func(a, b text.Word) int { return len(b.Term) - len(a.Term) })
-	for _, word := range words[:min(len(words), maxSoughtKeys)] {
-		begun := beginnings(word.Term, false)
+	for _, word := range words[:min(len(words), maxQueryKeys)] {
+		begun := prefixes(word.Term, false)
 		all = append(all, keyOf(v, kind, "word", begun[len(begun)-1]))
 	}
 	if len(all) == 0 {
@@ -193,26 +193,26 @@ func (s *sought) keys(v entity.Viewer, kind pb.Discovered_Kind) (all []uint64) {
 	return all
 }
 
-var shelved = entity.TableBy[pb.ShelvedKey]()
+var indexed = entity.TableBy[pb.ShelvedKey]()
 
-// shelve tells the shelves if the listing of something in this entity has changed. l is nil if it is not to be found.
-func shelve(tx *entity.Tx, what *pb.Findable, l *listing) {
+// updateDirectory tells the shelves if the listing of something in this entity has changed. l is nil if it is not to be found.
+func updateDirectory(tx *entity.Tx, what *pb.Findable, l *listing) {
 	key, keys, row := pb.ShelvedKey{Post: what.Seq}, l.keys(tx), &pb.Shelved{}
 	if len(keys.Keys) > 0 {
 		row = &pb.Shelved{Shelf: keys.Shelf, Rank: keys.Rank, Digest: keyOf(tx, 0, "digest", fmt.Sprint(keys.Keys, keys.Minute))}
 	}
-	old, _ := shelved.Get(tx, key)
+	old, _ := indexed.Get(tx, key)
 	if old.GetDigest() == row.Digest && old.GetRank() == row.Rank {
 		return
 	}
-	for _, shelf := range slices.Compact([]uint32{old.GetShelf(), row.Shelf}) {
-		if shelf != 0 {
-			tx.Tell(entity.Name(tx.Self().Tenant, shelfName(shelf)), &pb.FileOnShelfRequest{Shelf: shelf, What: what})
+	for _, shard := range slices.Compact([]uint32{old.GetShelf(), row.Shelf}) {
+		if shard != 0 {
+			tx.Tell(entity.Name(tx.Self().Tenant, shardName(shard)), &pb.FileOnShelfRequest{Shelf: shard, What: what})
 		}
 	}
 	if len(keys.Keys) == 0 {
-		shelved.Delete(tx, key)
+		indexed.Delete(tx, key)
 	} else {
-		shelved.Put(tx, key, row)
+		indexed.Put(tx, key, row)
 	}
 }

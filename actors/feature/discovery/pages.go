@@ -11,10 +11,10 @@ import (
 )
 
 // Nobody's name is in the directory unless they have chosen that.
-var listedPage = entity.NewPurpose("listed_page", 1, "to let adults whom you do not know find your page by your name and by what you say about yourself", offered)
+var listedPage = entity.NewPurpose("listed_page", 1, "to let adults whom you do not know find your page by your name and by what you say about yourself", enabled)
 
 // A page has tags and a district of its own. Interests and the area of people nearby were given for other purposes.
-var described = entity.OneRow[pb.ListedPage]()
+var pageDetails = entity.OneRow[pb.ListedPage]()
 
 // setPage emits no event, and has no request id: both would outlast the row when the consent is withdrawn.
 func setPage(tx *entity.Tx, req *pb.SetListedPageRequest) (*pb.SetListedPageResponse, error) {
@@ -36,9 +36,9 @@ func setPage(tx *entity.Tx, req *pb.SetListedPageRequest) (*pb.SetListedPageResp
 		row.District = district.String()
 	}
 	if row.SizeVT() > 0 {
-		described.Put(tx, row)
-	} else if described.Has(tx) {
-		described.Delete(tx)
+		pageDetails.Put(tx, row)
+	} else if pageDetails.Has(tx) {
+		pageDetails.Delete(tx)
 	}
 	return &pb.SetListedPageResponse{}, pageChanged(tx, req)
 }
@@ -47,7 +47,7 @@ func getPage(v *entity.View, _ *pb.GetListedPageRequest) (*pb.GetListedPageRespo
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	row, _ := described.Get(v)
+	row, _ := pageDetails.Get(v)
 	return &pb.GetListedPageResponse{Tags: row.GetTags(), District: row.GetDistrict()}, nil
 }
 
@@ -58,7 +58,7 @@ func pageListing(v entity.Viewer) *listing {
 		return nil
 	}
 	profile, _ := user.Profiles.Get(v)
-	own, _ := described.Get(v)
+	own, _ := pageDetails.Get(v)
 	l := &listing{kind: pb.Discovered_PAGE, holder: account.UserId, name: nameOf(profile), tags: own.GetTags(), area: own.GetDistrict()}
 	if user.MayAudience(v, pb.Audience_EVERYBODY, pb.Act_SEE_BIO).Allowed {
 		l.text = profile.GetBio()
@@ -107,13 +107,13 @@ func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.Discovered
 }
 
 func pageChanged[E entity.Message](tx *entity.Tx, _ E) error {
-	shelve(tx, &pb.Findable{User: tx.Self().ID}, pageListing(tx))
+	updateDirectory(tx, &pb.Findable{User: tx.Self().ID}, pageListing(tx))
 	return nil
 }
 
 func agreed(tx *entity.Tx, given *pb.ConsentGiven) error {
 	switch {
-	case given.Purpose != listedPage.Name && given.Purpose != recommending.Name:
+	case given.Purpose != listedPage.Name && given.Purpose != recommendPurpose.Name:
 		return nil
 	case user.IsMinor(tx):
 		return entity.Errorf(entity.Denied, "only adults can agree to this")
@@ -122,11 +122,11 @@ func agreed(tx *entity.Tx, given *pb.ConsentGiven) error {
 }
 
 func withdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
-	if gone.Purpose == recommending.Name {
+	if gone.Purpose == recommendPurpose.Name {
 		dismissed.DeleteAll(tx, nil)
 	}
-	if gone.Purpose == listedPage.Name && described.Has(tx) {
-		described.Delete(tx)
+	if gone.Purpose == listedPage.Name && pageDetails.Has(tx) {
+		pageDetails.Delete(tx)
 	}
 	return pageChanged(tx, gone)
 }
@@ -138,10 +138,10 @@ func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
 	if err := user.WithdrawConsent(tx, listedPage); err != nil {
 		return err
 	}
-	return user.WithdrawConsent(tx, recommending)
+	return user.WithdrawConsent(tx, recommendPurpose)
 }
 
 func erased(tx *entity.Tx, _ *pb.AccountErased) error {
-	shelve(tx, &pb.Findable{User: tx.Self().ID}, nil)
+	updateDirectory(tx, &pb.Findable{User: tx.Self().ID}, nil)
 	return nil
 }

@@ -11,15 +11,15 @@ import (
 // Nothing is learnt about anybody, and nothing is kept but what they have dismissed: a recommendation is a search for
 // something that the person has chosen themselves, and its reason is that search.
 
-var recommending = entity.NewPurpose("recommendations", 1, "to recommend public tribes, gatherings and posts to you, by the tags and areas of your tribes and by your interests", offered)
+var recommendPurpose = entity.NewPurpose("recommendations", 1, "to recommend public tribes, gatherings and posts to you, by the tags and areas of your tribes and by your interests", enabled)
 
 const (
 	maxDismissed = 500
 	// maxOwnTribes is the number of the person's tribes whose tags and areas count.
 	maxOwnTribes = 30
-	// maxLeads bounds the searches for one reply, and hitsOfLead the hits of each, among which are the person's own tribes.
-	maxLeads   = 8
-	hitsOfLead = 40
+	// maxSources bounds the searches for one reply, and hitsPerSource the hits of each, among which are the person's own tribes.
+	maxSources    = 8
+	hitsPerSource = 40
 	// maxRead bounds the hits that are read from their owners, and maxPosts the posts among the results.
 	maxRead  = 60
 	maxPosts = 4
@@ -58,7 +58,7 @@ func requireConsent(tx *entity.Tx) error {
 	if err := requireOffered(tx); err != nil {
 		return err
 	}
-	if !user.Consented(tx, recommending) || user.IsMinor(tx) {
+	if !user.Consented(tx, recommendPurpose) || user.IsMinor(tx) {
 		return entity.Errorf(entity.Denied, "recommendations are for adults who have chosen them (Consents.Give)")
 	}
 	return nil
@@ -81,16 +81,16 @@ func dismiss(tx *entity.Tx, req *pb.DismissRecommendedRequest) (*pb.DismissRecom
 	return &pb.DismissRecommendedResponse{}, nil
 }
 
-// A lead is a reason to recommend, with the hits for it that have not been read yet.
-type lead struct {
-	reason pb.Recommended_Reason
-	like   string
-	sought *pb.DiscoverRequest
-	hits   []*pb.ShelfHit
+// A candidateSource is a reason to recommend, with the hits for it that have not been read yet.
+type candidateSource struct {
+	reason  pb.Recommended_Reason
+	like    string
+	request *pb.DiscoverRequest
+	hits    []*pb.ShelfHit
 }
 
-// A picking is a reply that is being filled.
-type picking struct {
+// A recommender is a reply that is being filled.
+type recommender struct {
 	*entity.View
 	resp        pb.RecommendResponse
 	passed      map[pb.DismissedKey]bool // dismissed, or the person's own tribe
@@ -99,7 +99,7 @@ type picking struct {
 }
 
 func pick(v *entity.View, req *pb.PickRecommendedRequest) (*pb.RecommendResponse, error) {
-	p := &picking{View: v, passed: map[pb.DismissedKey]bool{}, taken: map[pb.DismissedKey]bool{}}
+	p := &recommender{View: v, passed: map[pb.DismissedKey]bool{}, taken: map[pb.DismissedKey]bool{}}
 	for _, row := range req.Dismissed {
 		p.passed[pb.DismissedKey{Conversation: row.ConversationId, Post: row.Seq}] = true
 	}
@@ -108,14 +108,14 @@ func pick(v *entity.View, req *pb.PickRecommendedRequest) (*pb.RecommendResponse
 	return &p.resp, err
 }
 
-func (p *picking) fill(district string) error {
-	leads := p.leads(district)
+func (p *recommender) fill(district string) error {
+	leads := p.sources(district)
 	for _, l := range leads {
-		s, err := parseSought(l.sought)
+		s, err := parseQuery(l.request)
 		if err != nil {
 			return err
 		}
-		l.hits, _ = hitsOf(p.View, s, []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_GATHERING}, 0, hitsOfLead)
+		l.hits, _ = hitsOf(p.View, s, []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_GATHERING}, 0, hitsPerSource)
 	}
 	for more := true; more; {
 		more = false
@@ -126,11 +126,11 @@ func (p *picking) fill(district string) error {
 	return nil
 }
 
-// leads returns the reasons that the caller has. Their sorts take turns, so that many tags leave room for the others.
-func (p *picking) leads(district string) (all []*lead) {
-	var near, tags, interests []*lead
+// sources returns the reasons that the caller has. Their sorts take turns, so that many tags leave room for the others.
+func (p *recommender) sources(district string) (all []*candidateSource) {
+	var near, tags, interests []*candidateSource
 	if district != "" {
-		near = append(near, &lead{reason: pb.Recommended_NEAR_YOU, sought: &pb.DiscoverRequest{District: district}})
+		near = append(near, &candidateSource{reason: pb.Recommended_NEAR_YOU, request: &pb.DiscoverRequest{District: district}})
 	}
 	own, _ := entity.Ask[*pb.ListTribesResponse](p, &pb.ListTribesRequest{Limit: maxOwnTribes}) // Without an answer there are fewer reasons.
 	shared := map[string]int{}
@@ -143,25 +143,25 @@ func (p *picking) leads(district string) (all []*lead) {
 		t, _ := entity.Ask[*pb.GetTribeResponse](p, &pb.GetTribeRequest{ConversationId: card.ConversationId}) // Likewise.
 		for _, tag := range t.GetTags() {
 			shared[tag]++
-			tags = append(tags, &lead{reason: pb.Recommended_SHARED_TAG, like: t.Name, sought: &pb.DiscoverRequest{Tag: tag}})
+			tags = append(tags, &candidateSource{reason: pb.Recommended_SHARED_TAG, like: t.Name, request: &pb.DiscoverRequest{Tag: tag}})
 		}
 		if around := districtsAround(t.GetHome()); around != nil {
-			near = append(near, &lead{reason: pb.Recommended_NEAR_TRIBE, like: t.Name, sought: &pb.DiscoverRequest{District: around[0].String()}})
+			near = append(near, &candidateSource{reason: pb.Recommended_NEAR_TRIBE, like: t.Name, request: &pb.DiscoverRequest{District: around[0].String()}})
 		}
 	}
-	slices.SortStableFunc(tags, func(a, b *lead) int { return shared[b.sought.Tag] - shared[a.sought.Tag] })
+	slices.SortStableFunc(tags, func(a, b *candidateSource) int { return shared[b.request.Tag] - shared[a.request.Tag] })
 	if said, err := entity.Ask[*pb.GetInterestsResponse](p, &pb.GetInterestsRequest{}); err == nil && !said.Paused {
 		for _, tag := range said.Tags {
-			interests = append(interests, &lead{reason: pb.Recommended_INTEREST, sought: &pb.DiscoverRequest{Tag: tag}})
+			interests = append(interests, &candidateSource{reason: pb.Recommended_INTEREST, request: &pb.DiscoverRequest{Tag: tag}})
 		}
 	}
 	seen := map[string]bool{"": true} // A tag such as "-" finds nothing.
 	for i := range max(len(near), len(tags), len(interests)) {
-		for _, sort := range [][]*lead{tags, near, interests} {
-			if i >= len(sort) || len(all) == maxLeads {
+		for _, sort := range [][]*candidateSource{tags, near, interests} {
+			if i >= len(sort) || len(all) == maxSources {
 				continue
 			}
-			if same := plainTag(sort[i].sought.Tag) + sort[i].sought.District; !seen[same] {
+			if same := normalizeTag(sort[i].request.Tag) + sort[i].request.District; !seen[same] {
 				all, seen[same] = append(all, sort[i]), true
 			}
 		}
@@ -170,14 +170,14 @@ func (p *picking) leads(district string) (all []*lead) {
 }
 
 // next adds the next result of a lead, and reports whether there was one.
-func (p *picking) next(l *lead) bool {
+func (p *recommender) next(l *candidateSource) bool {
 	for len(l.hits) > 0 && p.read < maxRead && !p.full() {
 		what := l.hits[0].What
 		if l.hits = l.hits[1:]; !p.wants(what.ConversationId, what.Seq) {
 			continue
 		}
 		p.read++
-		if found := read(p.View, what, l.sought); found != nil && !found.Joined {
+		if found := read(p.View, what, l.request); found != nil && !found.Joined {
 			p.add(l, found)
 			p.addPost(l, found)
 			return true
@@ -186,22 +186,22 @@ func (p *picking) next(l *lead) bool {
 	return false
 }
 
-func (p *picking) full() bool {
+func (p *recommender) full() bool {
 	return len(p.resp.Recommended) == maxFound || entity.EncodedSize(&p.resp) > entity.MaxPageBytes/2
 }
 
-func (p *picking) wants(id, seq uint64) bool {
+func (p *recommender) wants(id, seq uint64) bool {
 	key := pb.DismissedKey{Conversation: id, Post: seq}
 	return !p.passed[pb.DismissedKey{Conversation: id}] && !p.passed[key] && !p.taken[key]
 }
 
-func (p *picking) add(l *lead, found *pb.Discovered) {
+func (p *recommender) add(l *candidateSource, found *pb.Discovered) {
 	p.taken[pb.DismissedKey{Conversation: found.ConversationId, Post: found.Seq}] = true
-	p.resp.Recommended = append(p.resp.Recommended, &pb.Recommended{What: found, Reason: l.reason, Tag: l.sought.Tag, Like: l.like})
+	p.resp.Recommended = append(p.resp.Recommended, &pb.Recommended{What: found, Reason: l.reason, Tag: l.request.Tag, Like: l.like})
 }
 
 // addPost adds the latest post of a recommended tribe that strangers can read.
-func (p *picking) addPost(l *lead, tribe *pb.Discovered) {
+func (p *recommender) addPost(l *candidateSource, tribe *pb.Discovered) {
 	if tribe.Kind != pb.Discovered_TRIBE || p.posts == maxPosts || p.full() {
 		return
 	}

@@ -46,13 +46,13 @@ var Feature = entity.Feature{Name: "encounters", Parts: []entity.Part{
 const day = 24 * time.Hour
 
 var (
-	offered = entity.NewBool("encounters", false, entity.Setting[bool]{
+	enabled = entity.NewBool("encounters", false, entity.Setting[bool]{
 		Profiles: map[string]bool{"kaliu": true, "dev": true, "bench": true},
 		About:    "lets adults find out whom they have met, by what their phones have exchanged over Bluetooth."})
-	life = entity.NewDuration("encounter_life", 14*day, entity.Setting[time.Duration]{Min: 8 * day, Max: 30 * day,
+	encounterTTL = entity.NewDuration("encounter_life", 14*day, entity.Setting[time.Duration]{Min: 8 * day, Max: 30 * day,
 		About: "is how long it is known that two people have met. It is more than the week in which they are not told again."})
 
-	purpose = entity.NewPurpose("encounters", 1, "to tell you and others, hours later, that your phones were near each other for some minutes", offered)
+	purpose = entity.NewPurpose("encounters", 1, "to tell you and others, hours later, that your phones were near each other for some minutes", enabled)
 )
 
 // pageSize is the number of people in a page. Each one is asked.
@@ -60,10 +60,10 @@ const pageSize = 100
 
 var known = entity.TableBy[pb.EncounterKey]()
 
-// requireOn returns an error if the user has no encounters.
-func requireOn(v entity.Viewer) error {
+// requireEnabled returns an error if the user has no encounters.
+func requireEnabled(v entity.Viewer) error {
 	switch unmet := user.RequireMet(v); {
-	case !offered.Of(v):
+	case !enabled.Of(v):
 		return entity.Errorf(entity.Unsupported, "encounters are not offered here")
 	case user.IsMinor(v):
 		return entity.Errorf(entity.Denied, "encounters are only for adults")
@@ -76,13 +76,13 @@ func requireOn(v entity.Viewer) error {
 }
 
 func wants(v *entity.View, other entity.Caller) bool {
-	return requireOn(v) == nil && user.MayKnowWhere(v, other)
+	return requireEnabled(v) == nil && user.MayKnowWhere(v, other)
 }
 
 // encounter returns the user's encounter with somebody, or nil. Sweeps come up to an hour late.
 func encounter(v entity.Viewer, other entity.Caller) *pb.Encounter {
 	row, _ := known.Get(v, pb.EncounterKey{User: other.Number})
-	if row.GetUserId() != other.User || v.Now().Sub(time.UnixMilli(row.GetAt())) >= life.Of(v) {
+	if row.GetUserId() != other.User || v.Now().Sub(time.UnixMilli(row.GetAt())) >= encounterTTL.Of(v) {
 		return nil
 	}
 	return row
@@ -98,22 +98,22 @@ func willing(v *entity.View, req *pb.WillingRequest) (*pb.WillingResponse, error
 
 func learn(tx *entity.Tx, req *pb.LearnEncounterRequest) (*pb.LearnEncounterResponse, error) {
 	if other := tx.Person(req.UserId); wants(&tx.View, other) {
-		know(tx, other, req.Part)
+		recordEncounter(tx, other, req.Part)
 	}
 	return &pb.LearnEncounterResponse{}, nil
 }
 
-func know(tx *entity.Tx, other entity.Caller, part uint32) {
+func recordEncounter(tx *entity.Tx, other entity.Caller, part uint32) {
 	row := known.Edit(tx, pb.EncounterKey{User: other.Number})
 	row.UserId, row.At = other.User, max(row.At, meeting.Part(part).Start().UnixMilli())
-	keep(tx, other.Number, row)
+	putEncounter(tx, other.Number, row)
 	changed(tx)
 }
 
 func changed(tx *entity.Tx) { tx.SignalAnonymous([]uint64{tx.Self().ID}, &pb.EncountersChanged{}) }
 
-// keep stores an encounter, and lets two people write to each other who have both waved.
-func keep(tx *entity.Tx, other uint64, row *pb.Encounter) {
+// putEncounter stores an encounter, and lets two people write to each other who have both waved.
+func putEncounter(tx *entity.Tx, other uint64, row *pb.Encounter) {
 	known.Put(tx, pb.EncounterKey{User: other}, row)
 	if row.Waved && row.WavedAtMe {
 		user.Waves.Put(tx, pb.MutualWaveKey{User: other}, &pb.MutualWave{UserId: row.UserId, At: row.At})
@@ -145,7 +145,7 @@ func list(v *entity.View, req *pb.ListEncountersRequest) (*pb.ListEncountersResp
 	if err := cmp.Or(user.RequireSelf(v), err); err != nil {
 		return nil, err
 	}
-	resp := &pb.ListEncountersResponse{Offered: offered.Of(v) && !user.IsMinor(v), On: requireOn(v) == nil}
+	resp := &pb.ListEncountersResponse{Offered: enabled.Of(v) && !user.IsMinor(v), On: requireEnabled(v) == nil}
 	if !resp.On {
 		return resp, nil
 	}
@@ -174,7 +174,7 @@ func shared(v *entity.View, other entity.Caller) *pb.Encounter {
 }
 
 func wave(tx *entity.Tx, req *pb.WaveRequest) (*pb.WaveResponse, error) {
-	if err := cmp.Or(user.RequireSelf(tx), requireOn(tx)); err != nil {
+	if err := cmp.Or(user.RequireSelf(tx), requireEnabled(tx)); err != nil {
 		return nil, err
 	}
 	other := tx.Person(req.UserId)
@@ -184,7 +184,7 @@ func wave(tx *entity.Tx, req *pb.WaveRequest) (*pb.WaveResponse, error) {
 	}
 	if !row.Waved {
 		row.Waved = true
-		keep(tx, other.Number, row)
+		putEncounter(tx, other.Number, row)
 		tx.Tell(other.Ref(), &pb.NoticeWaveRequest{})
 		changed(tx)
 	}
@@ -202,7 +202,7 @@ func notice(tx *entity.Tx, req *pb.NoticeWaveRequest) (*pb.NoticeWaveResponse, e
 		if row.WavedAtMe = waves; !waves {
 			user.Waves.Delete(tx, pb.MutualWaveKey{User: other.Number})
 		}
-		if keep(tx, other.Number, row); row.Waved {
+		if putEncounter(tx, other.Number, row); row.Waved {
 			changed(tx)
 		}
 	}
@@ -214,17 +214,17 @@ func forget(tx *entity.Tx, req *pb.ForgetEncounterRequest) (*pb.ForgetEncounterR
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	part(tx, tx.Person(req.UserId))
+	endEncounter(tx, tx.Person(req.UserId))
 	return &pb.ForgetEncounterResponse{}, nil
 }
 
 // blocked forgets, so that the other person cannot tell the two apart.
 func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
-	part(tx, tx.Person(who.UserId))
+	endEncounter(tx, tx.Person(who.UserId))
 	return nil
 }
 
-func part(tx *entity.Tx, other entity.Caller) {
+func endEncounter(tx *entity.Tx, other entity.Caller) {
 	if drop(tx, other.Number) {
 		tx.Tell(other.Ref(), &pb.UnlearnEncounterRequest{User: tx.Self().ID})
 	}
@@ -253,5 +253,5 @@ func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 // end deletes all that the user has reported and learned.
 func end(tx *entity.Tx) {
 	retractAll(tx)
-	unwindPage(tx)
+	cleanupPage(tx)
 }

@@ -18,41 +18,41 @@ import (
 const (
 	// week is how long two people are not told of each other again, in parts.
 	week = uint32(7 * day / meeting.PartLength)
-	// mostDays is on how many days of a week people can meet and still be told, unless they are friends. More
+	// maxDays is on how many days of a week people can meet and still be told, unless they are friends. More
 	// often, they live or work together, or one follows the other.
-	mostDays = 3
-	// People are told between leastDelay and mostDelay after the part and both reports, so the moment says nothing of either.
-	leastDelay, mostDelay = time.Hour, 6 * time.Hour
+	maxDays = 3
+	// People are told between minDelay and maxDelay after the part and both reports, so the moment says nothing of either.
+	minDelay, maxDelay = time.Hour, 6 * time.Hour
 )
 
-// unwoundAtOnce is the number of people whose meetings one Step deletes. Each can have 120.
-const unwoundAtOnce = 5
+// cleanupBatch is the number of people whose meetings one Step deletes. Each can have 120.
+const cleanupBatch = 5
 
 var (
 	meetings = entity.TableBy[pb.MeetingKey]()
-	leads    = entity.TableBy[pb.MeetingLeadKey]()
+	links    = entity.TableBy[pb.MeetingLeadKey]()
 )
 
 // met shows nothing and emits nothing: the user must not learn from it that somebody has reported them.
 func met(tx *entity.Tx, req *pb.MetRequest) (*pb.MetResponse, error) {
 	other, part := tx.Person(req.OtherId), meeting.Part(req.Part)
 	key := pb.MeetingKey{User: other.Number, Part: req.Part}
-	if meetings.Has(tx, key) || tookBack(tx, req.Part, req.Word) || !agreed(tx, other) {
+	if meetings.Has(tx, key) || wasRetracted(tx, req.Part, req.Word) || !bothConsent(tx, other) {
 		return &pb.MetResponse{}, nil
 	}
 	row := &pb.Meeting{At: part.Start().UnixMilli()}
-	if days, told := thatWeek(tx, key); !told && (days <= mostDays || user.IsFriend(tx, other)) {
+	if days, told := weekStats(tx, key); !told && (days <= maxDays || user.IsFriend(tx, other)) {
 		row.Told, row.RevealAt = true, revealTime(tx, key).UnixMilli()
 		tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.RevealAt), &pb.RevealRequest{Part: req.Part, OtherId: other.User})
 	}
 	meetings.Put(tx, key, row)
-	keepLead(tx, other.Number, part)
+	putLink(tx, other.Number, part)
 	tx.Tell(other.Ref(), &pb.LeadToMeetingRequest{User: tx.Self().ID, Part: req.Part, Word: req.Word})
 	return &pb.MetResponse{}, nil
 }
 
-// agreed reports whether the user and somebody want an encounter with each other. Who cannot be asked does not.
-func agreed(tx *entity.Tx, other entity.Caller) bool {
+// bothConsent reports whether the user and somebody want an encounter with each other. Who cannot be asked does not.
+func bothConsent(tx *entity.Tx, other entity.Caller) bool {
 	if !wants(&tx.View, other) {
 		return false
 	}
@@ -60,9 +60,9 @@ func agreed(tx *entity.Tx, other entity.Caller) bool {
 	return said.GetYes()
 }
 
-// thatWeek returns on how many days the two have met in the week up to a meeting, including it, and whether they were told of
+// weekStats returns on how many days the two have met in the week up to a meeting, including it, and whether they were told of
 // one less than a week before or after it. Reports come in any order.
-func thatWeek(tx *entity.Tx, of pb.MeetingKey) (days int, told bool) {
+func weekStats(tx *entity.Tx, of pb.MeetingKey) (days int, told bool) {
 	const partsPerDay = week / 7
 	ago := map[uint32]bool{0: true}
 	for key, row := range meetings.ScanRange(tx, pb.MeetingKey{User: of.User, Part: of.Part - week + 1}, pb.MeetingKey{User: of.User, Part: of.Part + week}) {
@@ -77,7 +77,7 @@ func thatWeek(tx *entity.Tx, of pb.MeetingKey) (days int, told bool) {
 // the time in it, a withdrawal and a second word do not show the same delay again.
 func revealTime(tx *entity.Tx, key pb.MeetingKey) time.Time {
 	chance := binary.BigEndian.Uint64(tx.KeyedHash("encounter", fmt.Sprint(tx.Self().ID, key.User, key.Part, tx.Now().UnixMilli())))
-	delay := leastDelay + time.Duration(chance%uint64(mostDelay-leastDelay))
+	delay := minDelay + time.Duration(chance%uint64(maxDelay-minDelay))
 	return tx.Now().Add(max(0, meeting.Part(key.Part).End().Sub(tx.Now())) + delay)
 }
 
@@ -88,13 +88,13 @@ func reveal(tx *entity.Tx, req *pb.RevealRequest) (*pb.RevealResponse, error) {
 	row := meetings.Edit(tx, key)
 	switch left := time.UnixMilli(row.RevealAt).Sub(tx.Now()); {
 	case row.RevealAt == 0:
-	case left > 2*meeting.PartLength+mostDelay:
+	case left > 2*meeting.PartLength+maxDelay:
 		meetings.Delete(tx, key)
 	case left > 0:
 		tx.TellAt(key.AppendTo(nil), time.UnixMilli(row.RevealAt), req)
 	default:
-		if row.RevealAt, row.Told = 0, agreed(tx, other); row.Told {
-			know(tx, other, req.Part)
+		if row.RevealAt, row.Told = 0, bothConsent(tx, other); row.Told {
+			recordEncounter(tx, other, req.Part)
 			tx.Tell(other.Ref(), &pb.LearnEncounterRequest{UserId: user.Accounts.Edit(tx).UserId, Part: req.Part})
 		}
 		meetings.Put(tx, key, row)
@@ -103,28 +103,28 @@ func reveal(tx *entity.Tx, req *pb.RevealRequest) (*pb.RevealResponse, error) {
 }
 
 func lead(tx *entity.Tx, req *pb.LeadToMeetingRequest) (*pb.LeadToMeetingResponse, error) {
-	if keepLead(tx, req.User, meeting.Part(req.Part)); !user.Consented(tx, purpose) || user.IsMinor(tx) || tookBack(tx, req.Part, req.Word) { // That has changed since they were asked.
-		unmeetBoth(tx, req.User)
+	if putLink(tx, req.User, meeting.Part(req.Part)); !user.Consented(tx, purpose) || user.IsMinor(tx) || wasRetracted(tx, req.Part, req.Word) { // That has changed since they were asked.
+		deleteOnBothSides(tx, req.User)
 	}
 	return &pb.LeadToMeetingResponse{}, nil
 }
 
-func leadTo(tx *entity.Tx, other uint64) pb.MeetingLeadKey {
+func linkKey(tx *entity.Tx, other uint64) pb.MeetingLeadKey {
 	return pb.MeetingLeadKey{Entity: pb.Entity{Tenant: uint32(tx.Self().Tenant), Kind: pb.Kind_USER, Number: other}}
 }
 
-func keepLead(tx *entity.Tx, other uint64, part meeting.Part) {
-	key := leadTo(tx, other)
-	leads.Put(tx, key, &pb.MeetingLead{At: max(leads.Edit(tx, key).At, part.End().UnixMilli())})
+func putLink(tx *entity.Tx, other uint64, part meeting.Part) {
+	key := linkKey(tx, other)
+	links.Put(tx, key, &pb.MeetingLead{At: max(links.Edit(tx, key).At, part.End().UnixMilli())})
 }
 
 func unmeet(tx *entity.Tx, req *pb.UnmeetRequest) (*pb.UnmeetResponse, error) {
-	unmeetBoth(tx, req.User)
+	deleteOnBothSides(tx, req.User)
 	return &pb.UnmeetResponse{}, nil
 }
 
-// unmeetBoth also answers an Unmeet with one, which comes after a Learn that may still be on its way. The next finds no lead.
-func unmeetBoth(tx *entity.Tx, other uint64) {
+// deleteOnBothSides also answers an Unmeet with one, which comes after a Learn that may still be on its way. The next finds no lead.
+func deleteOnBothSides(tx *entity.Tx, other uint64) {
 	if dropAll(tx, other) {
 		tx.Tell(entity.Ref{Tenant: tx.Self().Tenant, Kind: pb.Kind_USER, ID: other}, &pb.UnmeetRequest{User: tx.Self().ID})
 	}
@@ -143,26 +143,26 @@ func dropAll(tx *entity.Tx, other uint64) bool {
 			tx.CancelTimer(key.AppendTo(nil), &pb.RevealRequest{})
 		}
 	}
-	if !leads.Has(tx, leadTo(tx, other)) {
+	if !links.Has(tx, linkKey(tx, other)) {
 		return false
 	}
-	leads.Delete(tx, leadTo(tx, other))
+	links.Delete(tx, linkKey(tx, other))
 	return true
 }
 
 func unwind(tx *entity.Tx, _ *pb.UnwindMeetingsRequest) (*pb.UnwindMeetingsResponse, error) {
-	unwindPage(tx)
+	cleanupPage(tx)
 	return &pb.UnwindMeetingsResponse{}, nil
 }
 
-// unwindPage keeps no position, because it deletes what it has done.
-func unwindPage(tx *entity.Tx) {
-	left := unwoundAtOnce
-	for key := range leads.Scan(tx, nil) {
+// cleanupPage keeps no position, because it deletes what it has done.
+func cleanupPage(tx *entity.Tx) {
+	left := cleanupBatch
+	for key := range links.Scan(tx, nil) {
 		if left--; left < 0 {
 			tx.Continue(&pb.UnwindMeetingsRequest{})
 			return
 		}
-		unmeetBoth(tx, key.Entity.Number)
+		deleteOnBothSides(tx, key.Entity.Number)
 	}
 }

@@ -26,14 +26,14 @@ var (
 )
 
 func report(tx *entity.Tx, req *pb.ReportMeetingsRequest) (*pb.ReportMeetingsResponse, error) {
-	if err := cmp.Or(user.RequireSelf(tx), requireOn(tx)); err != nil {
+	if err := cmp.Or(user.RequireSelf(tx), requireEnabled(tx)); err != nil {
 		return nil, err
 	}
 	part, key, most := meeting.Part(req.Part), pb.ReportedWordsKey{Part: req.Part}, maxWords.Of(tx)
 	switch {
 	case part > meeting.PartOf(tx.Now())+1: // The clock of the phone that has connected may be ahead.
 		return nil, entity.Errorf(entity.Invalid, "part is in the future; it must be Unix seconds / 21,600")
-	case over(tx, part):
+	case reportingClosed(tx, part):
 		return nil, entity.Errorf(entity.Invalid, "it is too late to report the meetings of this part")
 	}
 	row := reported.Edit(tx, key)
@@ -61,13 +61,13 @@ func has(row *pb.ReportedWords, word []byte) bool {
 	return slices.ContainsFunc(row.Words, func(w []byte) bool { return bytes.Equal(w, word) })
 }
 
-// tookBack reports whether the user has withdrawn their consent since they have said a word. They may have given it again.
-func tookBack(tx *entity.Tx, part uint32, word []byte) bool {
+// wasRetracted reports whether the user has withdrawn their consent since they have said a word. They may have given it again.
+func wasRetracted(tx *entity.Tx, part uint32, word []byte) bool {
 	row, _ := reported.Get(tx, pb.ReportedWordsKey{Part: part})
 	return row.GetRetracted() > 0 && !has(row, word)
 }
 
-func over(tx *entity.Tx, part meeting.Part) bool {
+func reportingClosed(tx *entity.Tx, part meeting.Part) bool {
 	return tx.Now().Sub(part.End()) >= reportTime.Of(tx)
 }
 

@@ -21,24 +21,24 @@ var Feature = entity.Feature{Name: "feed", Parts: []entity.Part{entity.Query(lis
 const (
 	// maxPosts is the number of posts in a page, and so of the places that it shows.
 	maxPosts = 20
-	// lookedAtOnce bounds the posts that a page looks at to find those for its reader.
-	lookedAtOnce = 100
-	// After missedInARow posts of a place that are not for the reader, a page leaps over the next such posts. That counts as
-	// leapCounts looks, so a page passes about 40,000 of them.
-	missedInARow = 3
-	leapCounts   = 4
-	// maxPlaces bounds the places of a feed. 1,000: about 30 ms.
-	maxPlaces = 1000
+	// scanBatch bounds the posts that a page looks at to find those for its reader.
+	scanBatch = 100
+	// After maxConsecutiveMisses posts of a place that are not for the reader, a page leaps over the next such posts. That counts as
+	// skipCost looks, so a page passes about 40,000 of them.
+	maxConsecutiveMisses = 3
+	skipCost             = 4
+	// maxSources bounds the places of a feed. 1,000: about 30 ms.
+	maxSources = 1000
 )
 
-// A spot is where a post stands in every feed: by its time, then by its place, then by its seq.
-type spot struct {
-	at         int64 // Unix milliseconds
-	place, seq uint64
+// A position is where a post stands in every feed: by its time, then by its place, then by its seq.
+type position struct {
+	at          int64 // Unix milliseconds
+	source, seq uint64
 }
 
-func earliestFirst(a, b spot) int {
-	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.place, b.place), cmp.Compare(a.seq, b.seq))
+func earliestFirst(a, b position) int {
+	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.source, b.source), cmp.Compare(a.seq, b.seq))
 }
 
 func list(v *entity.View, req *pb.ListFeedRequest) (*pb.ListFeedResponse, error) {
@@ -50,10 +50,10 @@ func list(v *entity.View, req *pb.ListFeedRequest) (*pb.ListFeedResponse, error)
 		return nil, err
 	}
 	resp := &pb.ListFeedResponse{}
-	var next []spot // one for each place that has more, the latest last
-	places, all := placesOf(v)
+	var next []position // one for each place that has more, the latest last
+	places, all := sourcesOf(v)
 	for _, id := range places {
-		if s := following(v, id, last); s.seq != 0 {
+		if s := nextPost(v, id, last); s.seq != 0 {
 			next = append(next, s)
 		}
 	}
@@ -61,26 +61,26 @@ func list(v *entity.View, req *pb.ListFeedRequest) (*pb.ListFeedResponse, error)
 	limit := int(min(cmp.Or(req.Limit, maxPosts), maxPosts))
 	v.Unlimited(func() { last, next = fill(v, resp, next, limit) }) // Hidden comments and posts ask more often than a page can foresee.
 	if resp.Partial = !all; len(next) > 0 {
-		resp.Cursor = entity.JoinCursor(uint64(last.at), last.place, last.seq)
+		resp.Cursor = entity.JoinCursor(uint64(last.at), last.source, last.seq)
 	}
 	return resp, nil
 }
 
 // fill adds posts to a page. It returns the last spot at which it has looked, and those that are left.
-func fill(v *entity.View, resp *pb.ListFeedResponse, next []spot, limit int) (last spot, rest []spot) {
+func fill(v *entity.View, resp *pb.ListFeedResponse, next []position, limit int) (last position, rest []position) {
 	// A usual post asks up to ten times: for itself, its author, its comments and theirs, and for what follows it.
-	left, missed := min(lookedAtOnce, entity.QueryAsks.Of(v)/20), map[uint64]int{}
+	left, missed := min(scanBatch, entity.QueryAsks.Of(v)/20), map[uint64]int{}
 	for bytes := 0; len(next) > 0 && left > 0 && len(resp.Posts) < limit && bytes < entity.MaxPageBytes/2; left-- {
 		last, next = next[len(next)-1], next[:len(next)-1]
 		from := last
 		// After an error it is not for them, or the place is damaged. The others can be read.
-		if got, err := entity.Ask[*pb.GetPostResponse](v, &pb.GetPostRequest{ConversationId: last.place, Seq: last.seq}); err == nil {
+		if got, err := entity.Ask[*pb.GetPostResponse](v, &pb.GetPostRequest{ConversationId: last.source, Seq: last.seq}); err == nil {
 			add(v, resp, got.Post)
-			bytes, missed[last.place] = bytes+entity.EncodedSize(got.Post), 0
-		} else if missed[last.place]++; missed[last.place] >= missedInARow {
-			from.seq, left = leap(v, last), left-leapCounts
+			bytes, missed[last.source] = bytes+entity.EncodedSize(got.Post), 0
+		} else if missed[last.source]++; missed[last.source] >= maxConsecutiveMisses {
+			from.seq, left = skipHidden(v, last), left-skipCost
 		}
-		if s := following(v, last.place, from); s.seq != 0 {
+		if s := nextPost(v, last.source, from); s.seq != 0 {
 			i, _ := slices.BinarySearchFunc(next, s, earliestFirst)
 			next = slices.Insert(next, i, s)
 		}
@@ -88,9 +88,9 @@ func fill(v *entity.View, resp *pb.ListFeedResponse, next []spot, limit int) (la
 	return last, next
 }
 
-// leap returns the seq before which a place goes on for the caller, after up to 2,200 posts that are not for them.
-func leap(v *entity.View, from spot) uint64 {
-	list, err := entity.Ask[*pb.ListPostsResponse](v, &pb.ListPostsRequest{ConversationId: from.place, Cursor: entity.Cursor(from.seq), Limit: 1})
+// skipHidden returns the seq before which a place goes on for the caller, after up to 2,200 posts that are not for them.
+func skipHidden(v *entity.View, from position) uint64 {
+	list, err := entity.Ask[*pb.ListPostsResponse](v, &pb.ListPostsRequest{ConversationId: from.source, Cursor: entity.Cursor(from.seq), Limit: 1})
 	if err != nil {
 		return from.seq
 	}
@@ -103,20 +103,20 @@ func leap(v *entity.View, from spot) uint64 {
 	return 1 // There is none.
 }
 
-func parseCursor(cursor string) (spot, error) {
+func parseCursor(cursor string) (position, error) {
 	if cursor == "" {
-		return spot{at: math.MaxInt64}, nil
+		return position{at: math.MaxInt64}, nil
 	}
 	n, ok := entity.SplitCursor(cursor, 3)
 	if !ok || slices.Max(n) >= 1<<entity.NumberBits || n[2] == 0 {
-		return spot{}, entity.InvalidCursor()
+		return position{}, entity.InvalidCursor()
 	}
-	return spot{int64(n[0]), n[1], n[2]}, nil
+	return position{int64(n[0]), n[1], n[2]}, nil
 }
 
-// placesOf returns the places of the user's feed, and whether those are all.
-func placesOf(v *entity.View) (ids []uint64, all bool) {
-	left := min(maxPlaces, entity.QueryAsks.Of(v)/2, entity.StepReads.Of(v)/4)
+// sourcesOf returns the places of the user's feed, and whether those are all.
+func sourcesOf(v *entity.View) (ids []uint64, all bool) {
+	left := min(maxSources, entity.QueryAsks.Of(v)/2, entity.StepReads.Of(v)/4)
 	take := func(id uint64) bool {
 		if left--; left < 0 {
 			return false
@@ -140,16 +140,16 @@ func placesOf(v *entity.View) (ids []uint64, all bool) {
 	return ids, true
 }
 
-// following returns the first post of a place that comes after a spot in a feed. Its seq is 0 if there is none.
-func following(v *entity.View, place uint64, last spot) spot {
+// nextPost returns the first post of a place that comes after a spot in a feed. Its seq is 0 if there is none.
+func nextPost(v *entity.View, place uint64, last position) position {
 	ask := &pb.FeedHeadRequest{ConversationId: place, At: last.at}
-	if place == last.place {
+	if place == last.source {
 		ask.Before, ask.At = last.seq, 0
-	} else if place > last.place {
+	} else if place > last.source {
 		ask.At--
 	}
-	said, _ := entity.Ask[*pb.FeedHeadResponse](v, ask)           // A damaged place has no posts.
-	return spot{min(said.GetAt(), last.at), place, said.GetSeq()} // The clock may have been set back between two posts.
+	said, _ := entity.Ask[*pb.FeedHeadResponse](v, ask)               // A damaged place has no posts.
+	return position{min(said.GetAt(), last.at), place, said.GetSeq()} // The clock may have been set back between two posts.
 }
 
 func add(v *entity.View, resp *pb.ListFeedResponse, post *pb.PostItem) {

@@ -16,8 +16,8 @@ import (
 const (
 	// sharedPage is the usual number of messages in a page of Shared: a screen of thumbnails.
 	sharedPage = 50
-	// lookedAtOnce is the number of messages with files that one Step or query looks at.
-	lookedAtOnce = 500
+	// scanBatch is the number of messages with files that one Step or query looks at.
+	scanBatch = 500
 )
 
 var (
@@ -116,7 +116,7 @@ func reserve(tx *entity.Tx, req *pb.ReserveFilesRequest) (*pb.ReserveFilesRespon
 	if owner, id := parseRef(tx, req.Cover); owner != 0 {
 		tx.Tell(userOf(tx, owner), &pb.UseFileRequest{Id: id, Ended: req.Ended, Cover: true})
 	}
-	n := min(len(req.Refs), filesAtOnce)
+	n := min(len(req.Refs), filesBatch)
 	tellOwners(tx, req.Refs[:n], req.Ended)
 	conversation.ReserveFiles(tx, req.Refs[n:], req.Ended)
 	return &pb.ReserveFilesResponse{}, nil
@@ -139,7 +139,7 @@ func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 }
 
 func detachPage(tx *entity.Tx, req *pb.DetachPageRequest) (*pb.DetachPageResponse, error) {
-	left := filesAtOnce
+	left := filesBatch
 	for key, row := range attached.ScanRange(tx, pb.AttachedKey{Seq: req.From}, pb.AttachedKey{Seq: req.Through + 1}) {
 		if left--; left < 0 {
 			tx.Continue(&pb.DetachPageRequest{From: key.Seq, Through: req.Through})
@@ -167,7 +167,7 @@ func forgetPage(tx *entity.Tx, req *pb.ForgetFilesPageRequest) (*pb.ForgetFilesP
 		if ownedBy(tx, row, req.User) {
 			theirs = append(theirs, key.Seq)
 		}
-		if looked++; looked == lookedAtOnce || len(theirs) == conversation.RevokeBatch {
+		if looked++; looked == scanBatch || len(theirs) == conversation.RevokeBatch {
 			tx.Continue(&pb.ForgetFilesPageRequest{User: req.User, After: key.Seq})
 			break
 		}
@@ -186,20 +186,20 @@ func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse
 	limit := min(int(cmp.Or(req.Limit, sharedPage)), conversation.HistoryPage.Of(v))
 	before := min(cmp.Or(req.Before, math.MaxUint64), reach.Last(v.Head().Seq)+1)
 	if !conversation.HasPosts(v) && !conversation.IsThread(v) {
-		fill(v, reach, resp, filed(v, reach, 0, before), limit, lookedAtOnce)
+		fill(v, reach, resp, attachmentsIn(v, reach, 0, before), limit, scanBatch)
 		return resp, nil
 	}
 	from := conversation.ScanWindowStart(v, before)
-	v.Unlimited(func() { fill(v, reach, resp, filed(v, reach, from, before), limit, math.MaxInt) })
+	v.Unlimited(func() { fill(v, reach, resp, attachmentsIn(v, reach, from, before), limit, math.MaxInt) })
 	if resp.Before == 0 && len(reach.Intervals) > 0 && from > reach.Intervals[0].From {
 		resp.Before = from
 	}
 	return resp, nil
 }
 
-// filed yields the messages with files in [from, before), the latest first. What lies between the intervals of the
+// attachmentsIn yields the messages with files in [from, before), the latest first. What lies between the intervals of the
 // reach must not even show in a cursor.
-func filed(v *entity.View, reach entity.ReadScope, from, before uint64) iter.Seq2[uint64, *pb.Attached] {
+func attachmentsIn(v *entity.View, reach entity.ReadScope, from, before uint64) iter.Seq2[uint64, *pb.Attached] {
 	return func(yield func(uint64, *pb.Attached) bool) {
 		for _, in := range slices.Backward(reach.Intervals) {
 			for key, row := range attached.ScanBefore(v, pb.AttachedKey{Seq: min(before, cmp.Or(in.Through, v.Head().Seq)+1)}) {

@@ -13,37 +13,37 @@ import (
 // Every upload stores an object of its own before it is acknowledged, so its duration does not tell whether
 // somebody has that file already. The shelf then keeps the newest of two equal objects: the older one may be
 // damaged, or missing after a restore. A name of an object is never used again, so its deletion meets no upload.
-const shelfDigits = "0123456789abcdef"
+const blobIndexDigits = "0123456789abcdef"
 
 var (
-	contents   = entity.TableBy[pb.ShelvedContentKey]()
-	shelfSizes = entity.OneRow[pb.ShelfSize]()
-	discards   = entity.TableBy[pb.DiscardedObjectKey]()
+	contents       = entity.TableBy[pb.ShelvedContentKey]()
+	blobIndexSizes = entity.OneRow[pb.ShelfSize]()
+	discards       = entity.TableBy[pb.DiscardedObjectKey]()
 )
 
-// shelfName returns the name of the shelf for a text of hexadecimal digits. The space keeps it apart from usernames.
-func shelfName(digits string) string { return "shelf " + digits[:1] }
+// blobIndexName returns the name of the shelf for a text of hexadecimal digits. The space keeps it apart from usernames.
+func blobIndexName(digits string) string { return "shelf " + digits[:1] }
 
-func shelfOf(v entity.Viewer, digits string) entity.Ref {
-	return entity.Name(v.Self().Tenant, shelfName(digits))
+func blobIndexOf(v entity.Viewer, digits string) entity.Ref {
+	return entity.Name(v.Self().Tenant, blobIndexName(digits))
 }
 
-func shelve(tx *entity.Tx, req *pb.ShelveRequest) (*pb.ShelveResponse, error) {
+func retainBlob(tx *entity.Tx, req *pb.ShelveRequest) (*pb.ShelveResponse, error) {
 	key := pb.ShelvedContentKey{Content: req.Content}
 	row := contents.Edit(tx, key)
 	if row.Files > 0 {
-		giveUp(tx, row.Object)
+		discardObject(tx, row.Object)
 	}
 	resize(tx, int64(req.Bytes-row.Bytes), int64(req.Bytes))
 	contents.Put(tx, key, &pb.ShelvedContent{Object: req.Object, Bytes: req.Bytes, Files: row.Files + 1})
 	return &pb.ShelveResponse{}, nil
 }
 
-func unshelve(tx *entity.Tx, req *pb.UnshelveRequest) (*pb.UnshelveResponse, error) {
+func releaseBlob(tx *entity.Tx, req *pb.UnshelveRequest) (*pb.UnshelveResponse, error) {
 	key := pb.ShelvedContentKey{Content: req.Content}
 	switch row := contents.Edit(tx, key); {
 	case req.Content == "":
-		giveUp(tx, req.Object)
+		discardObject(tx, req.Object)
 	case row.Files > 1:
 		row.Files--
 		resize(tx, 0, -int64(row.Bytes))
@@ -51,27 +51,27 @@ func unshelve(tx *entity.Tx, req *pb.UnshelveRequest) (*pb.UnshelveResponse, err
 	case row.Files == 1:
 		contents.Delete(tx, key)
 		resize(tx, -int64(row.Bytes), -int64(row.Bytes))
-		giveUp(tx, row.Object)
+		discardObject(tx, row.Object)
 	}
 	return &pb.UnshelveResponse{}, nil
 }
 
-// giveUp has an object deleted.
-func giveUp(tx *entity.Tx, object string) {
+// discardObject has an object deleted.
+func discardObject(tx *entity.Tx, object string) {
 	seq := tx.EmitAnonymous(&pb.ObjectDiscarded{Object: object})
 	discards.Put(tx, pb.DiscardedObjectKey{Seq: seq}, &pb.DiscardedObject{Object: object})
 }
 
 func resize(tx *entity.Tx, objects, files int64) {
-	size := shelfSizes.Edit(tx)
+	size := blobIndexSizes.Edit(tx)
 	size.Bytes += uint64(objects)
 	size.FileBytes += uint64(files)
-	shelfSizes.Put(tx, size)
+	blobIndexSizes.Put(tx, size)
 }
 
-func shelved(v *entity.View, req *pb.ShelvedRequest) (*pb.ShelvedResponse, error) {
+func getBlob(v *entity.View, req *pb.ShelvedRequest) (*pb.ShelvedResponse, error) {
 	if req.Content == "" {
-		size, _ := shelfSizes.Get(v)
+		size, _ := blobIndexSizes.Get(v)
 		return &pb.ShelvedResponse{Bytes: size.GetFileBytes()}, nil
 	}
 	row, _ := contents.Get(v, pb.ShelvedContentKey{Content: req.Content})
@@ -95,15 +95,15 @@ func deleted(tx *entity.Tx, req *pb.ObjectDeletedRequest) (*pb.ObjectDeletedResp
 	return &pb.ObjectDeletedResponse{}, nil
 }
 
-// requireShelfRoom returns an error if the tenant has no room for more bytes. Unfinished uploads are not counted.
-func requireShelfRoom(v entity.Viewer, bytes uint64) error {
+// requireTenantCapacity returns an error if the tenant has no room for more bytes. Unfinished uploads are not counted.
+func requireTenantCapacity(v entity.Viewer, bytes uint64) error {
 	most := uint64(tenantBytes.Of(v))
 	if most == 0 {
 		return nil
 	}
 	var each []*pb.ShelvedRequest
-	for i := range shelfDigits {
-		each = append(each, &pb.ShelvedRequest{Shelf: shelfName(shelfDigits[i:])})
+	for i := range blobIndexDigits {
+		each = append(each, &pb.ShelvedRequest{Shelf: blobIndexName(blobIndexDigits[i:])})
 	}
 	for _, shelf := range entity.AskAll[*pb.ShelvedResponse](v, each) {
 		if shelf.Err != nil {
@@ -117,13 +117,13 @@ func requireShelfRoom(v entity.Viewer, bytes uint64) error {
 	return nil
 }
 
-// checkShelf counts the size again.
-func checkShelf(v *entity.View, report func(sentence string)) {
+// checkBlobIndex counts the size again.
+func checkBlobIndex(v *entity.View, report func(sentence string)) {
 	objects, files := uint64(0), uint64(0)
 	for _, row := range contents.Scan(v, nil) {
 		objects, files = objects+row.Bytes, files+row.Bytes*uint64(row.Files)
 	}
-	if size, _ := shelfSizes.Get(v); size.GetBytes() != objects || size.GetFileBytes() != files {
+	if size, _ := blobIndexSizes.Get(v); size.GetBytes() != objects || size.GetFileBytes() != files {
 		report(fmt.Sprintf("a shelf has %d bytes in objects and %d in files, but %d and %d are counted", objects, files, size.GetBytes(), size.GetFileBytes()))
 	}
 }

@@ -39,7 +39,7 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Query(describe),
 	entity.Command(use),
 	entity.Command(due),
-	entity.OnChange(conversation.FileTTL, pb.Kind_USER, lifeChanged),
+	entity.OnChange(conversation.FileTTL, pb.Kind_USER, onTTLChanged),
 	entity.Command(review),
 	entity.Before(portray),
 	entity.Before(erasing),
@@ -63,12 +63,12 @@ var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Query(carries),
 	entity.Query(find),
 
-	entity.Command(shelve),
-	entity.Command(unshelve),
-	entity.Query(shelved),
+	entity.Command(retainBlob),
+	entity.Command(releaseBlob),
+	entity.Query(getBlob),
 	entity.Query(discarded),
 	entity.Command(deleted),
-	entity.Verify(pb.Kind_NAME, checkShelf),
+	entity.Verify(pb.Kind_NAME, checkBlobIndex),
 	entity.ConsumedBy(entity.Consumer{Name: "files", Events: []proto.Message{&pb.ObjectDiscarded{}}}),
 	entity.ConsumedBy(entity.Consumer{Name: "uploads", Events: []proto.Message{&pb.ObjectDiscarded{}}}),
 }}
@@ -90,9 +90,9 @@ var (
 		About: "refuses new uploads when the files of all people have this size; 0: only the disk or the bucket limits them. Uploads count when they end, so those that end at one moment can pass it."})
 	maxUploads = entity.NewInt("max_uploads", 50, entity.Setting[int]{Unit: "uploads", Min: 1, Max: 1000,
 		About: "bounds the uploads of one person that are not complete. 50: five albums."})
-	uploadLife = entity.NewDuration("upload_life", day, entity.Setting[time.Duration]{Min: time.Hour, Max: 7 * day,
+	uploadTTL = entity.NewDuration("upload_life", day, entity.Setting[time.Duration]{Min: time.Hour, Max: 7 * day,
 		About: "is the time in which an upload has to be completed and sent; then it is deleted. 24 h: a phone may be offline for a day."})
-	onceLife = entity.NewDuration("once_life", 14*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
+	viewOnceTTL = entity.NewDuration("once_life", 14*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 		About: "is how long a picture that opens once waits for its recipients. 14 d, as in WhatsApp."})
 
 	// Scanned holds each file back until the tenant's scanner has accepted it.
@@ -137,5 +137,5 @@ func objectOf(v entity.Viewer, ref string) string {
 	return hex.EncodeToString(v.KeyedHash("file objects", ref)[:aes.BlockSize])
 }
 
-// noFile is the answer for a file that does not exist, and for one that the caller may not know of.
-func noFile() error { return entity.Errorf(entity.NotFound, "there is no such file") }
+// errNotFound is the answer for a file that does not exist, and for one that the caller may not know of.
+func errNotFound() error { return entity.Errorf(entity.NotFound, "there is no such file") }

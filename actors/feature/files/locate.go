@@ -14,9 +14,9 @@ import (
 func locate(v *entity.View, req *pb.LocateFileRequest) (*pb.LocateFileResponse, error) {
 	owner, id := parseRef(v, req.File.GetRef())
 	if owner == 0 {
-		return nil, noFile()
+		return nil, errNotFound()
 	}
-	name, err := seenAt(v, req.File, owner)
+	name, err := requireVisibleAt(v, req.File, owner)
 	if err != nil {
 		return nil, err
 	}
@@ -27,30 +27,30 @@ func locate(v *entity.View, req *pb.LocateFileRequest) (*pb.LocateFileResponse, 
 	return &pb.LocateFileResponse{Object: found.Object, Facts: found.Facts, Name: cmp.Or(name, found.Name)}, nil
 }
 
-// seenAt returns an error unless the caller may see a file at a place. name is what it is called there.
-func seenAt(v *entity.View, at *pb.FilePlace, owner uint64) (name string, err error) {
+// requireVisibleAt returns an error unless the caller may see a file at a place. name is what it is called there.
+func requireVisibleAt(v *entity.View, at *pb.FilePlace, owner uint64) (name string, err error) {
 	switch {
 	case v.Caller().IsTenant() && (at.UserId != "" || at.Seq != 0): // A key that moderates gets what was reported, and reads nothing else.
-		return "", noFile()
+		return "", errNotFound()
 	case at.UserId != "":
 		card := user.Cards(v, []user.CardQuery{{UserID: at.UserId, Via: at.ConversationId}})[0]
 		if card.Err != nil {
 			return "", card.Err
 		}
 		if card.Reply.Avatar != at.Ref || entity.UserNumber(v.Self().Tenant, at.UserId) != owner {
-			return "", noFile()
+			return "", errNotFound()
 		}
 	case at.ConversationId != 0 && at.Seq == 0:
 		shown, err := entity.Ask[*pb.TribeShowsFileResponse](v, &pb.TribeShowsFileRequest{ConversationId: at.ConversationId, Ref: at.Ref})
 		if err == nil && !shown.Yes {
-			err = noFile()
+			err = errNotFound()
 		}
 		return "", err
 	case at.ConversationId != 0:
 		carried, err := entity.Ask[*pb.CarriesFileResponse](v, &pb.CarriesFileRequest{ConversationId: at.ConversationId, Seq: at.Seq, Ref: at.Ref})
 		return carried.GetName(), err
 	case owner != v.Self().ID:
-		return "", noFile()
+		return "", errNotFound()
 	}
 	return "", nil
 }
@@ -63,7 +63,7 @@ func carries(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFileRespons
 	case message.Revoked:
 		return nil, conversation.ErrRevoked(req.Seq)
 	case !slices.Contains(conversation.Files(message.Content), req.Ref) && !conversation.InAlbum(v, req.Seq, req.Ref):
-		return nil, noFile()
+		return nil, errNotFound()
 	case message.Content.GetImage().GetOnce():
 		if err := requireOpen(v, req.Seq, me); err != nil {
 			return nil, err
@@ -84,10 +84,10 @@ func find(v *entity.View, req *pb.FindFileRequest) (*pb.LocateFileResponse, erro
 		return nil, entity.Errorf(entity.Conflict, "the upload of this file is not complete")
 	case f.State == pb.OwnFile_REFUSED:
 		return nil, errRefused()
-	case held(v, f) && !mine:
+	case awaitsScan(v, f) && !mine:
 		return nil, entity.Errorf(entity.Conflict, "this file is being checked; try again in a moment")
 	}
-	shelf, err := entity.Ask[*pb.ShelvedResponse](v, &pb.ShelvedRequest{Shelf: shelfName(f.Content), Content: f.Content})
+	shelf, err := entity.Ask[*pb.ShelvedResponse](v, &pb.ShelvedRequest{Shelf: blobIndexName(f.Content), Content: f.Content})
 	if err != nil {
 		return nil, err
 	}

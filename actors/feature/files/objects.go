@@ -18,12 +18,12 @@ type Object struct {
 	Name   string
 	Bytes  uint64 // 0: it belongs to an unfinished upload, so it need not exist
 
-	// Has reports whether the SHA-256 of its bytes is right. nil: that is not known.
-	Has func(hash []byte) (bool, error)
+	// MatchesHash reports whether the SHA-256 of its bytes is right. nil: that is not known.
+	MatchesHash func(hash []byte) (bool, error)
 }
 
-// browsedAtOnce is the number of rows or entities that one View reads: far less than step_reads.
-const browsedAtOnce = 500
+// inventoryBatch is the number of rows or entities that one View reads: far less than step_reads.
+const inventoryBatch = 500
 
 // An inventory is one call of Objects.
 type inventory struct {
@@ -44,8 +44,8 @@ func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) e
 		return err
 	}
 	for _, t := range tenants {
-		for i := range shelfDigits {
-			if err := in.shelf(entity.Name(t, shelfName(shelfDigits[i:]))); err != nil {
+		for i := range blobIndexDigits {
+			if err := in.blobIndex(entity.Name(t, blobIndexName(blobIndexDigits[i:]))); err != nil {
 				return err
 			}
 		}
@@ -53,15 +53,15 @@ func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) e
 			return err
 		}
 	}
-	return in.told()
+	return in.inFlight()
 }
 
 // StoredBytes returns the size of the objects on the shelves of a tenant.
 func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant, policy *entity.Policy) (bytes uint64, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *policy}
-	for i := range shelfDigits {
-		err = errors.Join(err, in.browse(entity.Name(t, shelfName(shelfDigits[i:])), func(v *entity.View) {
-			size, _ := shelfSizes.Get(v)
+	for i := range blobIndexDigits {
+		err = errors.Join(err, in.browse(entity.Name(t, blobIndexName(blobIndexDigits[i:])), func(v *entity.View) {
+			size, _ := blobIndexSizes.Get(v)
 			bytes += size.GetBytes()
 		}))
 	}
@@ -71,19 +71,19 @@ func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant,
 // EverStored reports whether a tenant has objects, or has had some, whose deletion may still wait.
 func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, policy *entity.Policy) (ever bool, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *policy}
-	for i := range shelfDigits {
-		err = errors.Join(err, in.browse(entity.Name(t, shelfName(shelfDigits[i:])), func(v *entity.View) {
-			ever = ever || shelfSizes.Has(v) || v.Head().Seq > 0
+	for i := range blobIndexDigits {
+		err = errors.Join(err, in.browse(entity.Name(t, blobIndexName(blobIndexDigits[i:])), func(v *entity.View) {
+			ever = ever || blobIndexSizes.Has(v) || v.Head().Seq > 0
 		}))
 	}
 	return ever, err
 }
 
-// Undeleted returns the events of discarded objects that are still to be deleted: at most browsedAtOnce of each shelf.
-func Undeleted(registry *entity.Registry, rows entity.Reader, t entity.Tenant, policy *entity.Policy) (all []entity.JournalEntry, err error) {
+// PendingDeletions returns the events of discarded objects that are still to be deleted: at most inventoryBatch of each shelf.
+func PendingDeletions(registry *entity.Registry, rows entity.Reader, t entity.Tenant, policy *entity.Policy) (all []entity.JournalEntry, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *policy}
-	for i := range shelfDigits {
-		shelf, full := entity.Name(t, shelfName(shelfDigits[i:])), len(all)+browsedAtOnce
+	for i := range blobIndexDigits {
+		shelf, full := entity.Name(t, blobIndexName(blobIndexDigits[i:])), len(all)+inventoryBatch
 		err = errors.Join(err, in.browse(shelf, func(v *entity.View) {
 			for key := range discards.Scan(v, nil) {
 				if all = append(all, entity.JournalEntry{Ref: shelf, Seq: key.Seq}); len(all) == full {
@@ -95,8 +95,8 @@ func Undeleted(registry *entity.Registry, rows entity.Reader, t entity.Tenant, p
 	return all, err
 }
 
-// Unfinished calls yield for each user with the objects of their unfinished uploads, until that fails.
-func Unfinished(registry *entity.Registry, rows entity.Reader, yield func(entity.Tenant, []string) error) error {
+// UnfinishedUploads calls yield for each user with the objects of their unfinished uploads, until that fails.
+func UnfinishedUploads(registry *entity.Registry, rows entity.Reader, yield func(entity.Tenant, []string) error) error {
 	in := &inventory{registry: registry, rows: rows}
 	in.policy, _ = entity.Profile("dev")
 	tenants, err := entity.ReadTenants(rows)
@@ -124,7 +124,7 @@ func (in *inventory) unfinished(ref entity.Ref) (names []string, err error) {
 			if f.State == pb.OwnFile_UPLOADING {
 				names = append(names, objectOf(v, refOf(v, ref.ID, key.Id)))
 			}
-			if last, looked = key, looked+1; len(names) == int(space.Uploads) || looked == browsedAtOnce {
+			if last, looked = key, looked+1; len(names) == int(space.Uploads) || looked == inventoryBatch {
 				return nil, len(names) < int(space.Uploads)
 			}
 		}
@@ -137,7 +137,7 @@ func (in *inventory) unfinished(ref entity.Ref) (names []string, err error) {
 func (in *inventory) object(of entity.Ref, name string, bytes uint64, content string) Object {
 	o := Object{Tenant: of.Tenant, Name: name, Bytes: bytes}
 	if content != "" {
-		o.Has = func(hash []byte) (right bool, err error) {
+		o.MatchesHash = func(hash []byte) (right bool, err error) {
 			err = in.browse(of, func(v *entity.View) { right = contentOf(v, hash) == content })
 			return right, err
 		}
@@ -145,11 +145,11 @@ func (in *inventory) object(of entity.Ref, name string, bytes uint64, content st
 	return o
 }
 
-func (in *inventory) shelf(ref entity.Ref) error {
+func (in *inventory) blobIndex(ref entity.Ref) error {
 	var last pb.ShelvedContentKey
 	return in.pages(ref, func(v *entity.View) (found []Object, more bool) {
 		for key, row := range contents.ScanAfter(v, nil, last) {
-			if last, found = key, append(found, in.object(ref, row.Object, row.Bytes, key.Content)); len(found) == browsedAtOnce {
+			if last, found = key, append(found, in.object(ref, row.Object, row.Bytes, key.Content)); len(found) == inventoryBatch {
 				return found, true
 			}
 		}
@@ -159,7 +159,7 @@ func (in *inventory) shelf(ref entity.Ref) error {
 
 func (in *inventory) users(t entity.Tenant, visit func(entity.Ref) error) error {
 	for last := (entity.Ref{Tenant: t, Kind: pb.Kind_USER}); ; {
-		next, err := entity.EntitiesAfter(in.rows, last, browsedAtOnce)
+		next, err := entity.EntitiesAfter(in.rows, last, inventoryBatch)
 		if err != nil || len(next) == 0 {
 			return err
 		}
@@ -181,7 +181,7 @@ func (in *inventory) owner(ref entity.Ref) error {
 		for key, f := range user.Files.ScanAfter(v, nil, last) {
 			shelved := false
 			if f.Content != "" {
-				unread = in.browse(shelfOf(v, f.Content), func(shelf *entity.View) { shelved = contents.Has(shelf, pb.ShelvedContentKey{Content: f.Content}) })
+				unread = in.browse(blobIndexOf(v, f.Content), func(shelf *entity.View) { shelved = contents.Has(shelf, pb.ShelvedContentKey{Content: f.Content}) })
 			}
 			if unread != nil {
 				return nil, false
@@ -189,7 +189,7 @@ func (in *inventory) owner(ref entity.Ref) error {
 			if !shelved && f.State != pb.OwnFile_REFUSED {
 				found = append(found, in.object(ref, objectOf(v, refOf(v, ref.ID, key.Id)), objectBytes(f.Facts), f.Content))
 			}
-			if last, looked = key, looked+1; looked == browsedAtOnce {
+			if last, looked = key, looked+1; looked == inventoryBatch {
 				return found, true
 			}
 		}
@@ -198,8 +198,8 @@ func (in *inventory) owner(ref entity.Ref) error {
 	return errors.Join(err, unread)
 }
 
-// told finds the objects that are on their way to a shelf.
-func (in *inventory) told() (failed error) {
+// inFlight finds the objects that are on their way to a shelf.
+func (in *inventory) inFlight() (failed error) {
 	each := func(t *entity.Tell) bool {
 		if req, ok := t.Call.Req.(*pb.ShelveRequest); ok && failed == nil {
 			failed = in.yield(in.object(t.From, req.Object, req.Bytes, req.Content))

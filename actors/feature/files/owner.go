@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// leastWeight is what even the smallest file takes of a quota, so that their number is limited, too.
-	leastWeight = 16 << 10
+	// minWeight is what even the smallest file takes of a quota, so that their number is limited, too.
+	minWeight = 16 << 10
 	// closeWait is the time between the moment when a file cannot be sent any more, and its deletion. A
 	// message that was accepted just before is counted by a tell, which takes milliseconds.
 	closeWait = 10 * time.Second
-	// filesAtOnce is the number of files, or of messages with up to twenty, that one Step changes.
-	filesAtOnce = 40
+	// filesBatch is the number of files, or of messages with up to twenty, that one Step changes.
+	filesBatch = 40
 )
 
 var spaces = entity.OneRow[pb.FileSpace]()
@@ -32,7 +32,7 @@ func own(v entity.Viewer, ref string) (id uint64, f *pb.OwnFile, err error) {
 			return id, f, nil
 		}
 	}
-	return 0, nil, noFile()
+	return 0, nil, errNotFound()
 }
 
 // put stores a file, and updates the space and the file's timer.
@@ -58,7 +58,7 @@ func endOf(tx *entity.Tx, id uint64, f *pb.OwnFile) int64 {
 	case f.Closing:
 		return cmp.Or(f.Due, tx.Now().Add(closeWait).UnixMilli())
 	case f.Uses == 0:
-		return tx.CorrectedTime(f.At).Add(uploadLife.Of(tx)).UnixMilli()
+		return tx.CorrectedTime(f.At).Add(uploadTTL.Of(tx)).UnixMilli()
 	case life == entity.Unlimited || f.Covers > 0 || avatar(tx) == refOf(tx, tx.Self().ID, id):
 		return 0
 	default:
@@ -82,9 +82,9 @@ func weight(f *pb.OwnFile) uint64 {
 	case f == nil:
 		return 0
 	case f.State == pb.OwnFile_UPLOADING:
-		return max(leastWeight, f.Length)
+		return max(minWeight, f.Length)
 	default:
-		return max(leastWeight, objectBytes(f.Facts))
+		return max(minWeight, objectBytes(f.Facts))
 	}
 }
 
@@ -114,9 +114,9 @@ func discard(tx *entity.Tx, id uint64, f *pb.OwnFile) {
 	switch f.State {
 	case pb.OwnFile_UPLOADING:
 		object := objectOf(tx, refOf(tx, tx.Self().ID, id))
-		tx.Tell(shelfOf(tx, object), &pb.UnshelveRequest{Object: object})
+		tx.Tell(blobIndexOf(tx, object), &pb.UnshelveRequest{Object: object})
 	case pb.OwnFile_READY, pb.OwnFile_HELD:
-		tx.Tell(shelfOf(tx, f.Content), &pb.UnshelveRequest{Content: f.Content})
+		tx.Tell(blobIndexOf(tx, f.Content), &pb.UnshelveRequest{Content: f.Content})
 	}
 }
 
@@ -166,7 +166,7 @@ func describe(v *entity.View, req *pb.DescribeFilesRequest) (*pb.DescribeFilesRe
 			return nil, err
 		}
 		facts := f.Facts.CloneVT()
-		if held(v, f) {
+		if awaitsScan(v, f) {
 			facts.Blur = nil // It would stay in the message if the scanner refuses the picture.
 		}
 		resp.Files = append(resp.Files, &pb.OwnFile{Name: f.Name, At: f.At, Facts: facts, Content: f.Content})
@@ -231,14 +231,14 @@ func due(tx *entity.Tx, req *pb.FileDueRequest) (*pb.FileDueResponse, error) {
 	return &pb.FileDueResponse{}, nil
 }
 
-func lifeChanged(tx *entity.Tx) {
+func onTTLChanged(tx *entity.Tx) {
 	if user.HasFiles(tx) {
 		tx.Continue(&pb.ReviewFilesRequest{})
 	}
 }
 
 func review(tx *entity.Tx, req *pb.ReviewFilesRequest) (*pb.ReviewFilesResponse, error) {
-	left := filesAtOnce
+	left := filesBatch
 	for key, f := range user.Files.ScanAfter(tx, nil, pb.OwnFileKey{Id: req.After}) {
 		if endOf(tx, key.Id, f) != f.Due {
 			put(tx, key.Id, f.CloneVT())
@@ -284,7 +284,7 @@ func erasing(tx *entity.Tx, _ *pb.EraseAccountPageRequest) error {
 	if !user.IsErased(tx) {
 		return nil
 	}
-	left := filesAtOnce
+	left := filesBatch
 	for key, f := range user.Files.Scan(tx, nil) {
 		drop(tx, key.Id, f)
 		if left--; left == 0 {

@@ -21,7 +21,7 @@ const (
 	// contentBytes is the length of the keyed hash by which equal files are found.
 	contentBytes = 20
 	// A scanner without an answer is asked again after half of the time that the file has waited, within these bounds.
-	leastRescan, mostRescan = 2 * time.Second, 15 * time.Minute
+	minRescan, maxRescan = 2 * time.Second, 15 * time.Minute
 )
 
 func begin(tx *entity.Tx, req *pb.BeginFileRequest) (*pb.BeginFileResponse, error) {
@@ -57,7 +57,7 @@ func admit(tx *entity.Tx, space *pb.FileSpace, f *pb.OwnFile) error {
 	case int(space.Uploads) >= maxUploads.Of(tx):
 		return entity.Errorf(entity.TooLarge, "you can have at most %d unfinished uploads; finish or delete some of them first", maxUploads.Of(tx))
 	}
-	return requireShelfRoom(tx, f.Length)
+	return requireTenantCapacity(tx, f.Length)
 }
 
 func upload(v *entity.View, req *pb.UploadRequest) (*pb.UploadResponse, error) {
@@ -90,7 +90,7 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 	if err != nil {
 		return nil, err
 	}
-	if err := requireShelfRoom(tx, f.Length); err != nil { // Many may have begun when there was room for one.
+	if err := requireTenantCapacity(tx, f.Length); err != nil { // Many may have begun when there was room for one.
 		return nil, err
 	}
 	f.State, f.Received, f.ClaimedMime, f.Facts = pb.OwnFile_READY, f.Length, "", req.Facts
@@ -100,7 +100,7 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 		tx.Emit(&pb.FileHeld{Ref: req.Ref})
 	}
 	put(tx, id, f)
-	tx.Tell(shelfOf(tx, f.Content), &pb.ShelveRequest{Content: f.Content, Object: objectOf(tx, req.Ref), Bytes: objectBytes(f.Facts)})
+	tx.Tell(blobIndexOf(tx, f.Content), &pb.ShelveRequest{Content: f.Content, Object: objectOf(tx, req.Ref), Bytes: objectBytes(f.Facts)})
 	return &pb.FinishFileResponse{}, nil
 }
 
@@ -125,7 +125,7 @@ func unscanned(v *entity.View, req *pb.UnscannedRequest) (*pb.UnscannedResponse,
 	resp := &pb.UnscannedResponse{}
 	if e := v.Event(req.Seq); e != nil {
 		event, _ := e.Body.(*pb.FileHeld)
-		if _, f, err := own(v, event.GetRef()); err == nil && held(v, f) {
+		if _, f, err := own(v, event.GetRef()); err == nil && awaitsScan(v, f) {
 			account, _ := user.Accounts.Get(v)
 			resp.UserId, resp.File = account.GetUserId(), itemOf(event.Ref, f)
 		}
@@ -139,7 +139,7 @@ func judge(tx *entity.Tx, req *pb.JudgeFileRequest) (*pb.JudgeFileResponse, erro
 		return &pb.JudgeFileResponse{}, nil //nolint:nilerr // It was deleted meanwhile, or the answer has come twice.
 	}
 	if req.Undecided { // A timer for each file, so that none waits behind another.
-		wait := min(max(tx.Now().Sub(time.UnixMilli(f.At))/2, leastRescan), mostRescan)
+		wait := min(max(tx.Now().Sub(time.UnixMilli(f.At))/2, minRescan), maxRescan)
 		tx.TellAt(pb.OwnFileKey{Id: id}.AppendTo(nil), tx.Now().Add(wait), &pb.RescanFileRequest{Ref: req.Ref})
 		return &pb.JudgeFileResponse{}, nil
 	}
@@ -153,14 +153,16 @@ func judge(tx *entity.Tx, req *pb.JudgeFileRequest) (*pb.JudgeFileResponse, erro
 }
 
 func rescan(tx *entity.Tx, req *pb.RescanFileRequest) (*pb.RescanFileResponse, error) {
-	if _, f, err := own(tx, req.Ref); err == nil && held(tx, f) {
+	if _, f, err := own(tx, req.Ref); err == nil && awaitsScan(tx, f) {
 		tx.Emit(&pb.FileHeld{Ref: req.Ref})
 	}
 	return &pb.RescanFileResponse{}, nil
 }
 
-// held reports whether a file waits for the scanner. If the operator has removed that, none does.
-func held(v entity.Viewer, f *pb.OwnFile) bool { return f.State == pb.OwnFile_HELD && Scanned.Of(v) }
+// awaitsScan reports whether a file waits for the scanner. If the operator has removed that, none does.
+func awaitsScan(v entity.Viewer, f *pb.OwnFile) bool {
+	return f.State == pb.OwnFile_HELD && Scanned.Of(v)
+}
 
 func errRefused() error {
 	return entity.Errorf(entity.Denied, "this file was checked and is not allowed here")

@@ -20,7 +20,7 @@ func beginOnce(tx *entity.Tx, seq uint64, row *pb.Attached) error {
 		return entity.Errorf(entity.Denied, "pictures that open once are only for direct conversations and small groups")
 	}
 	row.Unopened = max(1, info.Members) - 1
-	closeAt(tx, seq, row, tx.Now().Add(onceLife.Of(tx)))
+	closeAt(tx, seq, row, tx.Now().Add(viewOnceTTL.Of(tx)))
 	return nil
 }
 
@@ -110,7 +110,7 @@ func closeOnce(tx *entity.Tx, req *pb.CloseOnceRequest) (*pb.CloseOnceResponse, 
 		return &pb.CloseOnceResponse{}, nil
 	}
 	if wait := time.UnixMilli(row.Until).Sub(tx.Now()); wait > 0 { // The timer has run early, or a clock that was ahead has set it.
-		closeAt(tx, req.Seq, row, tx.Now().Add(min(wait, onceLife.Of(tx))))
+		closeAt(tx, req.Seq, row, tx.Now().Add(min(wait, viewOnceTTL.Of(tx))))
 	} else {
 		row.Closed = true
 		tellOwners(tx, row.Refs, true)

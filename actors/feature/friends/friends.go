@@ -57,7 +57,7 @@ var (
 		About: "bounds the friend requests that a person can send within 24 hours. 20: more than anybody meets in a day."})
 	maxPending = entity.NewInt("max_friend_requests_pending", 100, entity.Setting[int]{Unit: "requests", Min: 1, Max: 1000,
 		About: "bounds the friend requests of a person that nobody has answered."})
-	requestLife = entity.NewDuration("friend_request_life", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 366 * day,
+	requestTTL = entity.NewDuration("friend_request_life", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 366 * day,
 		About: "is how long a friend request can be answered. 7 d: who has not answered then does not want to."})
 )
 
@@ -106,15 +106,15 @@ func listRequests(v *entity.View, req *pb.ListFriendRequestsRequest) (*pb.ListFr
 			resp.Cursor = entity.Cursor(last)
 			break
 		}
-		if last = key.User; live(p, v.Now()) {
+		if last = key.User; isPending(p, v.Now()) {
 			resp.Requests = append(resp.Requests, p)
 		}
 	}
 	return resp, nil
 }
 
-// live reports whether a request can still be answered.
-func live(p *pb.PendingFriend, now time.Time) bool { return p.GetUntil() > now.UnixMilli() }
+// isPending reports whether a request can still be answered.
+func isPending(p *pb.PendingFriend, now time.Time) bool { return p.GetUntil() > now.UnixMilli() }
 
 // checkUser verifies that nobody is blocked and still a friend.
 func checkUser(v *entity.View, report func(sentence string)) {

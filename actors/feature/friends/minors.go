@@ -9,8 +9,8 @@ import (
 // An adult stranger cannot become the friend of a minor. This file ends what began while one of the two
 // had a wrong age.
 
-// reviewedAtOnce is the number of friends or requests that one Step looks at.
-const reviewedAtOnce = 100
+// reviewBatch is the number of friends or requests that one Step looks at.
+const reviewBatch = 100
 
 func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if changed.Rejudged {
@@ -21,7 +21,7 @@ func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 
 // review names the people of a page of the requests, and after the last one the friends.
 func review(tx *entity.Tx, req *pb.ReviewFriendsRequest) (*pb.ReviewFriendsResponse, error) {
-	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	if err != nil {
 		return nil, err
 	}
@@ -46,9 +46,9 @@ func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
 		other := tx.Person(id)
 		switch p, asked := pending.Get(tx, pb.PendingFriendKey{User: other.Number}); {
 		case asked && !p.Sent:
-			part(tx, other, pb.DecideFriendRequest_DECLINE)
+			unfriend(tx, other, pb.DecideFriendRequest_DECLINE)
 		case asked && req.Posed, user.IsFriend(tx, other):
-			part(tx, other, pb.DecideFriendRequest_REMOVE)
+			unfriend(tx, other, pb.DecideFriendRequest_REMOVE)
 		}
 	}
 	return nil

@@ -30,12 +30,12 @@ func decide(tx *entity.Tx, req *pb.DecideFriendRequest) (*pb.DecideFriendRespons
 	case pb.DecideFriendRequest_DECLINE:
 		other.QuietUntil = other.AskedUntil
 		if me.FriendSince != 0 { // Both had asked, and the user had not heard yet what came of it.
-			p.part()
+			p.unfriend()
 		}
 	case pb.DecideFriendRequest_WITHDRAW, pb.DecideFriendRequest_REMOVE:
-		p.part()
+		p.unfriend()
 	case pb.DecideFriendRequest_BLOCK:
-		p.part()
+		p.unfriend()
 		me.Blocks, other.AskedUntil = true, 0
 	case pb.DecideFriendRequest_UNBLOCK:
 		me.Blocks = false
@@ -101,8 +101,8 @@ func (p pair) befriend() {
 	p.tell(p.other.UserId, p.me.UserId, pb.FriendChanged_FRIEND, nil)
 }
 
-// part ends a friendship, and the request of the one who decides.
-func (p pair) part() {
+// unfriend ends a friendship, and the request of the one who decides.
+func (p pair) unfriend() {
 	if p.me.FriendSince != 0 {
 		p.tell(p.me.UserId, p.other.UserId, pb.FriendChanged_NO_FRIEND, nil)
 	}
@@ -131,13 +131,13 @@ func told(tx *entity.Tx, req *pb.FriendToldRequest) (*pb.FriendToldResponse, err
 		if user.HasBlocked(tx, other) || user.IsFriend(tx, other) {
 			return resp, nil
 		}
-		drop(tx, other.Number)
+		deleteRequest(tx, other.Number)
 		user.Friends.Put(tx, key, &pb.Friend{UserId: req.OtherId, At: tx.Now().UnixMilli(), ByRule: !asked})
 	case pb.FriendChanged_ASKS_YOU:
-		if user.HasBlocked(tx, other) || !live(req.Request, tx.Now()) || full(tx) {
+		if user.HasBlocked(tx, other) || !isPending(req.Request, tx.Now()) || inboxFull(tx) {
 			return resp, nil
 		}
-		keep(tx, other.Number, req.Request)
+		putRequest(tx, other.Number, req.Request)
 	default:
 		ends := asked && (!request.Sent || req.Erased)
 		if !user.IsFriend(tx, other) && !ends {
@@ -145,15 +145,15 @@ func told(tx *entity.Tx, req *pb.FriendToldRequest) (*pb.FriendToldResponse, err
 		}
 		user.Friends.Delete(tx, key)
 		if ends {
-			drop(tx, other.Number)
+			deleteRequest(tx, other.Number)
 		}
 	}
 	tx.Emit(&pb.FriendChanged{UserId: req.OtherId, State: req.State})
 	return resp, nil
 }
 
-// full reports whether the user has received so many requests that no other can be stored.
-func full(tx *entity.Tx) bool {
+// inboxFull reports whether the user has received so many requests that no other can be stored.
+func inboxFull(tx *entity.Tx) bool {
 	n := 0
 	for _, p := range pending.Scan(tx, nil) {
 		if !p.Sent {

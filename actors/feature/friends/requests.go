@@ -21,7 +21,7 @@ func ask(tx *entity.Tx, req *pb.AskFriendRequest) (*pb.AskFriendResponse, error)
 		return nil, err
 	}
 	known, _ := pending.Get(tx, pb.PendingFriendKey{User: other.Number})
-	switch alive := live(known, tx.Now()); {
+	switch alive := isPending(known, tx.Now()); {
 	case user.HasBlocked(tx, other):
 		return nil, entity.Errorf(entity.Denied, "you have blocked this person: unblock them first")
 	case user.IsFriend(tx, other) || alive && known.Sent:
@@ -36,7 +36,7 @@ func ask(tx *entity.Tx, req *pb.AskFriendRequest) (*pb.AskFriendResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	note(tx, other, said.Wrong)
+	recordAttempt(tx, other, said.Wrong)
 	if said.Wrong {
 		return &pb.AskFriendResponse{Wrong: true}, nil
 	}
@@ -46,8 +46,8 @@ func ask(tx *entity.Tx, req *pb.AskFriendRequest) (*pb.AskFriendResponse, error)
 
 // send stores a request and passes it on to the pair.
 func send(tx *entity.Tx, other entity.Caller, req *pb.AskFriendRequest, said *pb.KnockFriendResponse) {
-	until := tx.Now().Add(requestLife.Of(tx)).UnixMilli()
-	keep(tx, other.Number, &pb.PendingFriend{UserId: other.User, Sent: true, At: tx.Now().UnixMilli(), Until: until, Text: req.Text})
+	until := tx.Now().Add(requestTTL.Of(tx)).UnixMilli()
+	putRequest(tx, other.Number, &pb.PendingFriend{UserId: other.User, Sent: true, At: tx.Now().UnixMilli(), Until: until, Text: req.Text})
 	tx.Emit(&pb.FriendChanged{UserId: other.User, State: pb.FriendChanged_ASKED})
 	if said.Unheard {
 		return
@@ -79,13 +79,13 @@ func tellPair(tx *entity.Tx, other string, req *pb.DecideFriendRequest) {
 // devices at once cannot exceed the limits.
 func mayAsk(tx *entity.Tx, other entity.Caller) error {
 	made, wrong, open := 0, 0, 0
-	for _, a := range lately(tx) {
+	for _, a := range recentAttempts(tx) {
 		if made++; a.Wrong && a.User == other.Number {
 			wrong++
 		}
 	}
 	for _, p := range pending.Scan(tx, nil) {
-		if p.Sent && live(p, tx.Now()) {
+		if p.Sent && isPending(p, tx.Now()) {
 			open++
 		}
 	}
@@ -107,9 +107,9 @@ func requireRoom(v entity.Viewer) error {
 	return nil
 }
 
-// lately returns the attempts of the last 24 hours. After the server's clock was ahead, it leaves
+// recentAttempts returns the attempts of the last 24 hours. After the server's clock was ahead, it leaves
 // out those of that time.
-func lately(tx *entity.Tx) []*pb.FriendAttempts_Attempt {
+func recentAttempts(tx *entity.Tx) []*pb.FriendAttempts_Attempt {
 	row := attempts.Edit(tx)
 	return slices.DeleteFunc(row.Attempts, func(a *pb.FriendAttempts_Attempt) bool {
 		age := tx.Now().Sub(time.UnixMilli(a.At))
@@ -117,22 +117,22 @@ func lately(tx *entity.Tx) []*pb.FriendAttempts_Attempt {
 	})
 }
 
-// note stores an attempt for a day.
-func note(tx *entity.Tx, other entity.Caller, wrong bool) {
-	made := append(lately(tx), &pb.FriendAttempts_Attempt{User: other.Number, At: tx.Now().UnixMilli(), Wrong: wrong})
+// recordAttempt stores an attempt for a day.
+func recordAttempt(tx *entity.Tx, other entity.Caller, wrong bool) {
+	made := append(recentAttempts(tx), &pb.FriendAttempts_Attempt{User: other.Number, At: tx.Now().UnixMilli(), Wrong: wrong})
 	attempts.Put(tx, &pb.FriendAttempts{Attempts: made})
 	tx.TellAt(nil, tx.Now().Add(day), &pb.EndFriendRequest{})
 }
 
-// keep stores a request until it ends.
-func keep(tx *entity.Tx, other uint64, p *pb.PendingFriend) {
+// putRequest stores a request until it ends.
+func putRequest(tx *entity.Tx, other uint64, p *pb.PendingFriend) {
 	key := pb.PendingFriendKey{User: other}
 	pending.Put(tx, key, p)
 	tx.TellAt(key.AppendTo(nil), time.UnixMilli(p.Until), &pb.EndFriendRequest{User: other})
 }
 
-// drop deletes a request, if there is one.
-func drop(tx *entity.Tx, other uint64) {
+// deleteRequest deletes a request, if there is one.
+func deleteRequest(tx *entity.Tx, other uint64) {
 	key := pb.PendingFriendKey{User: other}
 	pending.Delete(tx, key)
 	tx.CancelTimer(key.AppendTo(nil), &pb.EndFriendRequest{})
@@ -142,7 +142,7 @@ func drop(tx *entity.Tx, other uint64) {
 // know when a request ends.
 func end(tx *entity.Tx, req *pb.EndFriendRequest) (*pb.EndFriendResponse, error) {
 	if req.User == 0 {
-		if left := lately(tx); len(left) == 0 {
+		if left := recentAttempts(tx); len(left) == 0 {
 			attempts.Delete(tx)
 		} else { // The timer came early.
 			tx.TellAt(nil, time.UnixMilli(left[len(left)-1].At).Add(day), req)
@@ -152,8 +152,8 @@ func end(tx *entity.Tx, req *pb.EndFriendRequest) (*pb.EndFriendResponse, error)
 	key := pb.PendingFriendKey{User: req.User}
 	switch p, ok := pending.Get(tx, key); {
 	case !ok:
-	case live(p, tx.Now()):
-		keep(tx, req.User, p)
+	case isPending(p, tx.Now()):
+		putRequest(tx, req.User, p)
 	default:
 		pending.Delete(tx, key)
 	}
@@ -169,7 +169,7 @@ func accept(tx *entity.Tx, req *pb.AcceptFriendRequest) (*pb.AcceptFriendRespons
 	switch {
 	case user.IsFriend(tx, other):
 		return &pb.AcceptFriendResponse{}, nil
-	case p.GetSent() || !live(p, tx.Now()):
+	case p.GetSent() || !isPending(p, tx.Now()):
 		return nil, entity.Errorf(entity.NotFound, "there is no request from this person; they may have withdrawn it")
 	}
 	return &pb.AcceptFriendResponse{}, agree(tx, other)
@@ -198,7 +198,7 @@ func decline(tx *entity.Tx, req *pb.DeclineFriendRequest) (*pb.DeclineFriendResp
 		return nil, err
 	}
 	if p, ok := pending.Get(tx, pb.PendingFriendKey{User: other.Number}); ok && !p.Sent {
-		part(tx, other, pb.DecideFriendRequest_DECLINE)
+		unfriend(tx, other, pb.DecideFriendRequest_DECLINE)
 	}
 	return &pb.DeclineFriendResponse{}, nil
 }
@@ -209,7 +209,7 @@ func withdraw(tx *entity.Tx, req *pb.WithdrawFriendRequest) (*pb.WithdrawFriendR
 		return nil, err
 	}
 	if p, _ := pending.Get(tx, pb.PendingFriendKey{User: other.Number}); p.GetSent() {
-		part(tx, other, pb.DecideFriendRequest_WITHDRAW)
+		unfriend(tx, other, pb.DecideFriendRequest_WITHDRAW)
 	}
 	return &pb.WithdrawFriendResponse{}, nil
 }
@@ -220,17 +220,17 @@ func remove(tx *entity.Tx, req *pb.RemoveFriendRequest) (*pb.RemoveFriendRespons
 		return nil, err
 	}
 	if user.IsFriend(tx, other) {
-		part(tx, other, pb.DecideFriendRequest_REMOVE)
+		unfriend(tx, other, pb.DecideFriendRequest_REMOVE)
 	}
 	return &pb.RemoveFriendResponse{}, nil
 }
 
-// part ends what is between the user and somebody else. The pair, which is told, ends it for the
+// unfriend ends what is between the user and somebody else. The pair, which is told, ends it for the
 // other one.
-func part(tx *entity.Tx, other entity.Caller, why pb.DecideFriendRequest_Decision) {
+func unfriend(tx *entity.Tx, other entity.Caller, why pb.DecideFriendRequest_Decision) {
 	if user.IsFriend(tx, other) || pending.Has(tx, pb.PendingFriendKey{User: other.Number}) {
 		user.Friends.Delete(tx, pb.FriendKey{User: other.Number})
-		drop(tx, other.Number)
+		deleteRequest(tx, other.Number)
 		tx.Emit(&pb.FriendChanged{UserId: other.User, State: pb.FriendChanged_NO_FRIEND})
 	}
 	tellPair(tx, other.User, &pb.DecideFriendRequest{Decision: why})
@@ -240,7 +240,7 @@ func part(tx *entity.Tx, other entity.Caller, why pb.DecideFriendRequest_Decisio
 func blocked(tx *entity.Tx, e *pb.PersonBlocked) error {
 	other, err := user.RequireOther(tx, e.UserId)
 	if err == nil {
-		part(tx, other, pb.DecideFriendRequest_BLOCK)
+		unfriend(tx, other, pb.DecideFriendRequest_BLOCK)
 	}
 	return err
 }

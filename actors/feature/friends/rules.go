@@ -53,7 +53,7 @@ func setRules(tx *entity.Tx, req *pb.SetFriendRulesRequest) (*pb.SetFriendRulesR
 	if err := validateRules(req); err != nil {
 		return nil, err
 	}
-	if joins(req.Rule) && user.IsUnder16(tx) {
+	if autoAccepts(req.Rule) && user.IsUnder16(tx) {
 		return nil, entity.Errorf(entity.Denied, "you have to confirm each friend until you are 16")
 	}
 	old, _ := rules.Get(tx)
@@ -80,8 +80,8 @@ func setRules(tx *entity.Tx, req *pb.SetFriendRulesRequest) (*pb.SetFriendRulesR
 	return &pb.SetFriendRulesResponse{}, nil
 }
 
-// joins reports whether a rule makes friends without asking the user.
-func joins(rule pb.FriendRules_Rule) bool {
+// autoAccepts reports whether a rule makes friends without asking the user.
+func autoAccepts(rule pb.FriendRules_Rule) bool {
 	return rule == pb.FriendRules_AT_ONCE || rule == pb.FriendRules_ANSWER
 }
 
@@ -135,7 +135,7 @@ func knock(v *entity.View, req *pb.KnockFriendRequest) (*pb.KnockFriendResponse,
 		return nil, entity.Errorf(entity.Conflict, "this person asks %d questions; get them with Friends.Rules and answer each", len(chosen.Questions))
 	}
 	resp := &pb.KnockFriendResponse{
-		Joins: joins(chosen.Rule) && requireRoom(v) == nil, // Otherwise it is a request, which waits for room.
+		Joins: autoAccepts(chosen.Rule) && requireRoom(v) == nil, // Otherwise it is a request, which waits for room.
 		Reads: chosen.Rule == pb.FriendRules_REVIEW,
 	}
 	who := user.Requester{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller())}

@@ -24,7 +24,7 @@ func tag(tx *entity.Tx, req *pb.TagFriendRequest) (*pb.TagFriendResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	tags, err := tidy(req.Tags)
+	tags, err := normalizeTags(req.Tags)
 	if err != nil {
 		return nil, err
 	}
@@ -40,8 +40,8 @@ func tag(tx *entity.Tx, req *pb.TagFriendRequest) (*pb.TagFriendResponse, error)
 	return &pb.TagFriendResponse{}, nil
 }
 
-// tidy returns tags as they are stored: sorted, each once, and without spaces around them.
-func tidy(tags []string) (tidied []string, err error) {
+// normalizeTags returns tags as they are stored: sorted, each once, and without spaces around them.
+func normalizeTags(tags []string) (tidied []string, err error) {
 	if len(tags) > maxTags {
 		return nil, entity.Errorf(entity.TooLarge, "a friend can have at most %d tags", maxTags)
 	}

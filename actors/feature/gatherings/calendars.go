@@ -36,14 +36,14 @@ func listCalendars(v *entity.View, _ *pb.ListCalendarsRequest) (*pb.ListCalendar
 		return resp, nil
 	}
 	for key, row := range calendars.Scan(v, nil) {
-		address := conversation.CalendarAddress{Owner: v.Self(), Tribe: key.Tribe, Secret: proof(v, key, row)}
+		address := conversation.CalendarAddress{Owner: v.Self(), Tribe: key.Tribe, Secret: calendarSecret(v, key, row)}
 		resp.Calendars = append(resp.Calendars, &pb.CalendarItem{TribeId: key.Tribe, Path: address.Path(), At: row.At})
 	}
 	return resp, nil
 }
 
-// proof is the secret part of an address. With the time it also differs from one that a restored backup has lost, or an earlier user with this id had.
-func proof(v *entity.View, key pb.CalendarKey, row *pb.Calendar) [conversation.CalendarSecretBytes]byte {
+// calendarSecret is the secret part of an address. With the time it also differs from one that a restored backup has lost, or an earlier user with this id had.
+func calendarSecret(v *entity.View, key pb.CalendarKey, row *pb.Calendar) [conversation.CalendarSecretBytes]byte {
 	return [conversation.CalendarSecretBytes]byte(v.KeyedHash("calendar", entity.JoinCursor(v.Self().ID, key.Tribe, row.Opened, uint64(row.At))))
 }
 
@@ -94,7 +94,7 @@ func calendarOwner(v *entity.View, req *pb.CalendarOwnerRequest) (*pb.CalendarOw
 	key := pb.CalendarKey{Tribe: req.TribeId}
 	account, _ := user.Accounts.Get(v)
 	if row, ok := calendars.Get(v, key); ok && !user.IsErased(v) {
-		if right := proof(v, key, row); hmac.Equal(right[:], req.Proof) {
+		if right := calendarSecret(v, key, row); hmac.Equal(right[:], req.Proof) {
 			return &pb.CalendarOwnerResponse{UserId: account.GetUserId()}, user.RequireMet(v)
 		}
 	}
@@ -147,6 +147,6 @@ func comingFirst(v entity.Viewer, items []*pb.GatheringItem) []*pb.GatheringItem
 			past = append(past, item)
 		}
 	}
-	items, _ = fitting(append(coming, past...), maxCalendarDates)
+	items, _ = truncateToFit(append(coming, past...), maxCalendarDates)
 	return items
 }

@@ -19,13 +19,13 @@ const (
 
 	// maxDates is a year of weeks. They are in one row.
 	maxDates = 53
-	// longestSeries and furthestAhead bound how long answers wait, and how likely a country changes its clocks meanwhile.
-	longestSeries = 366 * day
-	furthestAhead = 2 * 366 * day
-	// longestDate is a journey.
-	longestDate = 14 * day
-	// justBegun lets somebody announce what is going on.
-	justBegun = time.Hour
+	// maxSeries and maxAhead bound how long answers wait, and how likely a country changes its clocks meanwhile.
+	maxSeries = 366 * day
+	maxAhead  = 2 * 366 * day
+	// maxDate is a journey.
+	maxDate = 14 * day
+	// startGrace lets somebody announce what is going on.
+	startGrace = time.Hour
 	// lastDayOfAllMonths is the last day that every month has.
 	lastDayOfAllMonths = 28
 )
@@ -48,11 +48,11 @@ func datesOf(now time.Time, req *pb.CreateGatheringRequest) ([]*pb.Gathering_Dat
 	case r.Every == pb.Repetition_MONTH && first.Day() > lastDayOfAllMonths:
 		return nil, entity.Errorf(entity.Invalid, "not every month has this day: choose one up to the %dth, or repeat by the weekday", lastDayOfAllMonths)
 	}
-	interval := int(min(cmp.Or(r.Interval, 1), uint32(longestSeries/day)+1))
+	interval := int(min(cmp.Or(r.Interval, 1), uint32(maxSeries/day)+1))
 	for i := 1; i < int(r.Times); i++ {
 		wall := repeated(wallOf(first), r.Every, i*interval)
-		if wall.Sub(wallOf(first)) > longestSeries {
-			return nil, entity.Errorf(entity.TooLarge, "the last date must be within %d days of the first", longestSeries/day)
+		if wall.Sub(wallOf(first)) > maxSeries {
+			return nil, entity.Errorf(entity.TooLarge, "the last date must be within %d days of the first", maxSeries/day)
 		}
 		starts, _ := instant(wall, first.Location())
 		dates = append(dates, newDate(now, starts, starts.Add(ends.Sub(first))))
@@ -88,11 +88,11 @@ func span(now time.Time, zoneName, from, to string) (starts, ends time.Time, err
 	case err != nil:
 	case !ends.After(starts):
 		err = entity.Errorf(entity.Invalid, "a gathering must end after it begins")
-	case ends.Sub(starts) > longestDate:
-		err = entity.Errorf(entity.TooLarge, "a gathering lasts at most %d days", longestDate/day)
-	case now.Sub(starts) > justBegun || !ends.After(now):
+	case ends.Sub(starts) > maxDate:
+		err = entity.Errorf(entity.TooLarge, "a gathering lasts at most %d days", maxDate/day)
+	case now.Sub(starts) > startGrace || !ends.After(now):
 		err = entity.Errorf(entity.Invalid, "this time has passed")
-	case starts.Sub(now) > furthestAhead:
+	case starts.Sub(now) > maxAhead:
 		err = entity.Errorf(entity.TooLarge, "a gathering must begin within two years")
 	}
 	return starts, ends, err
@@ -167,10 +167,10 @@ func (g gathering) date(number uint32) (date, error) {
 	return g.on(max(1, number)), nil
 }
 
-// dateToCome is date for one that can still take place.
-func (g gathering) dateToCome(v entity.Viewer, number uint32) (date, error) {
+// upcomingDate is date for one that can still take place.
+func (g gathering) upcomingDate(v entity.Viewer, number uint32) (date, error) {
 	d, err := g.date(number)
-	if err == nil && !d.comes(v) {
+	if err == nil && !d.isUpcoming(v) {
 		err = errOver()
 	}
 	return d, err
@@ -180,21 +180,23 @@ func errOver() error {
 	return entity.Errorf(entity.Expired, "this gathering is over, or was called off")
 }
 
-// coming returns the numbers of the dates that can still take place.
-func (g gathering) coming(v entity.Viewer) (numbers []uint32) {
+// upcoming returns the numbers of the dates that can still take place.
+func (g gathering) upcoming(v entity.Viewer) (numbers []uint32) {
 	for i := range uint32(len(g.Dates)) {
-		if g.on(i + 1).comes(v) {
+		if g.on(i + 1).isUpcoming(v) {
 			numbers = append(numbers, i+1)
 		}
 	}
 	return numbers
 }
 
-func (d date) comes(v entity.Viewer) bool { return !d.Cancelled && !d.isOver(v) }
+func (d date) isUpcoming(v entity.Viewer) bool { return !d.Cancelled && !d.isOver(v) }
 
 // isOver also holds for a date that a clock which was far ahead has made the server forget.
 func (d date) isOver(v entity.Viewer) bool {
 	return d.EndsAt <= v.Now().UnixMilli() || d.Stage == pb.Gathering_Date_FORGOTTEN
 }
 
-func (d date) isOff(v entity.Viewer) bool { return conversation.IsDateCancelled(v, d.Gathering_Date) }
+func (d date) isCancelled(v entity.Viewer) bool {
+	return conversation.IsDateCancelled(v, d.Gathering_Date)
+}

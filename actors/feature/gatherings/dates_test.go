@@ -11,7 +11,7 @@ import (
 
 var newYear = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-func TestDatesKeepTheirLocalTime(t *testing.T) {
+func TestDates_KeepLocalTime(t *testing.T) {
 	for _, c := range []struct {
 		name, zone, starts string
 		every              pb.Repetition_Every
@@ -41,7 +41,7 @@ func TestDatesKeepTheirLocalTime(t *testing.T) {
 	}
 }
 
-func TestTheFirstReminderComesADayBeforeByTheClocks(t *testing.T) {
+func TestDates_FirstReminderUsesLocalTime(t *testing.T) {
 	berlin := entity.Zone("Europe/Berlin")
 	for starts, want := range map[string]time.Duration{"2026-03-29T10:00": 23 * time.Hour, "2026-06-01T10:00": day, "2026-10-25T10:00": 25 * time.Hour} {
 		at, _ := parse("starts", starts, berlin)

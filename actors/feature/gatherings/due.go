@@ -11,7 +11,7 @@ import (
 
 // A gathering has one timer. What is due follows from its rows and the time, so the timer may run early, late or twice.
 
-var attendanceLife = entity.NewDuration("attendance_life", 30*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
+var attendanceTTL = entity.NewDuration("attendance_life", 30*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 	About: "is how long a tribe remembers who has answered for a gathering and where exactly it was, after its end. 30 d: enough to share pictures and costs."})
 
 // stageTimes returns when a date reaches each stage up to OVER. The first reminder comes a day before by the clocks, which can be 23 or 25 hours.
@@ -33,21 +33,21 @@ func stageAt(now time.Time, d *pb.Gathering_Date, zone *time.Location) (stage pb
 
 func (g gathering) timer() entity.Key { return pb.GatheringKey{Seq: g.seq}.AppendTo(nil) }
 
-// soon leaves it to another Step to settle a gathering.
-func (g gathering) soon(tx *entity.Tx) {
+// scheduleTick leaves it to another Step to settle a gathering.
+func (g gathering) scheduleTick(tx *entity.Tx) {
 	tx.TellAtAnonymous(g.timer(), tx.Now(), &pb.TickGatheringRequest{Seq: g.seq})
 }
 
 func tick(tx *entity.Tx, req *pb.TickGatheringRequest) (*pb.TickGatheringResponse, error) {
-	if g, ok := load(tx, req.Seq); ok && conversation.MessageExists(tx, req.Seq) && g.settle(tx) {
+	if g, ok := load(tx, req.Seq); ok && conversation.MessageExists(tx, req.Seq) && g.runDue(tx) {
 		tx.EmitAnonymous(&pb.GatheringChanged{Seq: g.seq})
 	}
 	return &pb.TickGatheringResponse{}, nil
 }
 
-// settle does what is due, stores the gathering and sets its timer. It reports whether a date has ended, or is to come again.
-func (g gathering) settle(tx *entity.Tx) (turned bool) {
-	zone, left := entity.Zone(g.Zone), atOnce
+// runDue does what is due, stores the gathering and sets its timer. It reports whether a date has ended, or is to come again.
+func (g gathering) runDue(tx *entity.Tx) (turned bool) {
+	zone, left := entity.Zone(g.Zone), attendeeBatch
 	row, next := &pb.OpenGathering{Organiser: g.Organiser}, time.Time{}
 	for i := range uint32(len(g.Dates)) {
 		d := g.on(i + 1)
@@ -57,7 +57,7 @@ func (g gathering) settle(tx *entity.Tx) (turned bool) {
 		turned = d.advance(tx, zone) || turned
 		due := d.dueAt(tx, zone)
 		if tx.Now().Before(due) {
-			left = d.fill(tx, left)
+			left = d.promoteWaitlist(tx, left)
 		} else if left = d.forget(tx, left); d.Stage == pb.Gathering_Date_FORGOTTEN {
 			continue
 		}
@@ -82,9 +82,9 @@ func (g gathering) settle(tx *entity.Tx) (turned bool) {
 func (d date) dueAt(v entity.Viewer, zone *time.Location) time.Time {
 	switch {
 	case d.Cancelled:
-		return time.UnixMilli(min(d.EndsAt, d.of.ChangedAt)).Add(attendanceLife.Of(v))
+		return time.UnixMilli(min(d.EndsAt, d.of.ChangedAt)).Add(attendanceTTL.Of(v))
 	case d.Stage == pb.Gathering_Date_OVER:
-		return time.UnixMilli(d.EndsAt).Add(attendanceLife.Of(v))
+		return time.UnixMilli(d.EndsAt).Add(attendanceTTL.Of(v))
 	}
 	return stageTimes(d.Gathering_Date, zone)[d.Stage]
 }
@@ -99,11 +99,11 @@ func (d date) advance(tx *entity.Tx, zone *time.Location) (turned bool) {
 		return d.Stage < was && was == pb.Gathering_Date_OVER // The clock was ahead.
 	case d.Stage == pb.Gathering_Date_OVER:
 		return true
-	case d.StartsAt <= tx.Now().UnixMilli(), d.isOff(tx):
+	case d.StartsAt <= tx.Now().UnixMilli(), d.isCancelled(tx):
 	case d.Stage == pb.Gathering_Date_DAY_BEFORE:
-		d.of.tell(tx, pb.PostNotice_TOMORROW, d.number)
+		d.of.notifyAttendees(tx, pb.PostNotice_TOMORROW, d.number)
 	default:
-		d.of.tell(tx, pb.PostNotice_IN_AN_HOUR, d.number)
+		d.of.notifyAttendees(tx, pb.PostNotice_IN_AN_HOUR, d.number)
 	}
 	return false
 }
@@ -127,14 +127,14 @@ func (d date) forget(tx *entity.Tx, most int) (left int) {
 	return most - len(members)
 }
 
-// tell begins to tell all who may come on some dates, each only of their earliest.
-func (g gathering) tell(tx *entity.Tx, why pb.PostNotice_Why, dates ...uint32) {
+// notifyAttendees begins to tell all who may come on some dates, each only of their earliest.
+func (g gathering) notifyAttendees(tx *entity.Tx, why pb.PostNotice_Why, dates ...uint32) {
 	g.walk(tx, &pb.TellGatheredRequest{Why: why}, dates)
 }
 
-// unseatOthers begins to withdraw the answers of those who may not read the gathering any more. Nobody is told.
-func (g gathering) unseatOthers(tx *entity.Tx) {
-	g.walk(tx, &pb.TellGatheredRequest{Unseat: true}, g.coming(tx))
+// removeNonReaders begins to withdraw the answers of those who may not read the gathering any more. Nobody is told.
+func (g gathering) removeNonReaders(tx *entity.Tx) {
+	g.walk(tx, &pb.TellGatheredRequest{Unseat: true}, g.upcoming(tx))
 }
 
 func (g gathering) walk(tx *entity.Tx, req *pb.TellGatheredRequest, dates []uint32) {
@@ -157,7 +157,7 @@ func tellPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredRespo
 	members, next := d.page(tx, req)
 	switch {
 	case req.Why == pb.PostNotice_CALLED_OFF: // Also who may not read it any more must not come in vain.
-	case !d.comes(tx) || !conversation.MessageExists(tx, g.seq):
+	case !d.isUpcoming(tx) || !conversation.MessageExists(tx, g.seq):
 		members = nil
 	case req.Unseat:
 		d.keepReaders(tx, members)
@@ -196,7 +196,7 @@ func (d date) page(tx *entity.Tx, req *pb.TellGatheredRequest) (members []*pb.Me
 	next = &pb.TellGatheredRequest{Seq: req.Seq, Dates: req.Dates[1:], Why: req.Why, Unseat: req.Unseat}
 	last, looked := d.ticketKey(pb.Attendance_State(req.State), req.Ticket), 0
 	for key, ticket := range tickets.ScanAfter(tx, pb.GatheringTicketBySeqDate(d.of.seq, d.number), last) {
-		if looked++; looked > toldAtOnce {
+		if looked++; looked > notifyBatch {
 			next.Dates, next.State, next.Ticket = req.Dates, last.State, last.Ticket
 			break
 		}
@@ -213,7 +213,7 @@ func (d date) keepReaders(tx *entity.Tx, members []*pb.Member) {
 	readers := conversation.FilterReaders(tx, d.of.seq, members)
 	for _, m := range members {
 		if !slices.Contains(readers, m) {
-			d.giveBack(tx, m.Number)
+			d.releaseSeat(tx, m.Number)
 		}
 	}
 }

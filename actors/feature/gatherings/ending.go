@@ -11,8 +11,8 @@ import (
 	"kith/actors/user"
 )
 
-// maxParted bounds the tribes that hear of a block: twice as many as somebody is usually allowed. In others the seats stay.
-const maxParted = 200
+// maxTribesPerBlock bounds the tribes that hear of a block: twice as many as somebody is usually allowed. In others the seats stay.
+const maxTribesPerBlock = 200
 
 func memberLeft(tx *entity.Tx, e *pb.MemberLeft) error {
 	m, _ := conversation.Member(tx, e.UserId)
@@ -39,7 +39,7 @@ func release(tx *entity.Tx, m *pb.Member, erased bool) {
 		return
 	}
 	for _, d := range answeredBy(tx, m.Number, erased) {
-		d.giveBack(tx, m.Number)
+		d.releaseSeat(tx, m.Number)
 	}
 	for key, row := range conversation.OpenGatherings.Scan(tx, nil) {
 		if row.Organiser == m.Number {
@@ -48,24 +48,24 @@ func release(tx *entity.Tx, m *pb.Member, erased bool) {
 	}
 }
 
-// giveBack withdraws an answer, and leaves it to another Step to fill the seats.
-func (d date) giveBack(tx *entity.Tx, member uint32) {
+// releaseSeat withdraws an answer, and leaves it to another Step to fill the seats.
+func (d date) releaseSeat(tx *entity.Tx, member uint32) {
 	if d.withdraw(tx, member); d.tally(tx).Waiting > 0 {
-		d.of.soon(tx)
+		d.of.scheduleTick(tx)
 	}
 }
 
 // readersChanged takes the seats of those for whom a gathering is not any more.
 func readersChanged(tx *entity.Tx, e *pb.PostChanged) error {
 	if g, ok := load(tx, e.Seq); ok && conversation.IsRestrictedPost(tx, e.Seq) {
-		g.unseatOthers(tx)
+		g.removeNonReaders(tx)
 	}
 	return nil
 }
 
 // blocked runs on a user. After a block two people cannot read each other's gatherings, so they could not give back their seats.
 func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
-	left := maxParted
+	left := maxTribesPerBlock
 	for key := range user.Tribes.Scan(tx, nil) {
 		if left--; left < 0 {
 			break
@@ -85,8 +85,8 @@ func part(tx *entity.Tx, req *pb.PartRequest) (*pb.PartResponse, error) {
 		guest, organiser := pair[0], pair[1]
 		reader := conversation.NewReader(tx, tx.Person(guest.UserId))
 		for _, d := range answeredBy(tx, guest.Number, false) {
-			if post := tx.Event(d.of.seq); d.of.Organiser == organiser.Number && post != nil && !(reader.CanRead(post) && d.of.welcomes(tx, reader)) {
-				d.giveBack(tx, guest.Number)
+			if post := tx.Event(d.of.seq); d.of.Organiser == organiser.Number && post != nil && !(reader.CanRead(post) && d.of.mayAttend(tx, reader)) {
+				d.releaseSeat(tx, guest.Number)
 			}
 		}
 	}
@@ -105,7 +105,7 @@ func answeredBy(tx *entity.Tx, member uint32, turnedAway bool) (dates []date) {
 
 func abandon(tx *entity.Tx, req *pb.AbandonGatheringRequest) (*pb.AbandonGatheringResponse, error) {
 	if g, ok := load(tx, req.Seq); ok && conversation.MessageExists(tx, req.Seq) && conversation.Of(tx).DissolvedAt == 0 {
-		g.callOff(tx, g.coming(tx))
+		g.cancelDates(tx, g.upcoming(tx))
 	}
 	return &pb.AbandonGatheringResponse{}, nil
 }
@@ -139,7 +139,7 @@ func dropPage(tx *entity.Tx, req *pb.DropGatheringsRequest) (*pb.DropGatheringsR
 	}
 	var keys []pb.GatheringAnswerKey
 	for key, ticket := range tickets.Scan(tx, pb.GatheringTicketBySeq(g.seq)) {
-		if keys = append(keys, g.on(key.Date).answerKey(ticket.Member)); len(keys) == atOnce {
+		if keys = append(keys, g.on(key.Date).answerKey(ticket.Member)); len(keys) == attendeeBatch {
 			break
 		}
 	}
@@ -150,7 +150,7 @@ func dropPage(tx *entity.Tx, req *pb.DropGatheringsRequest) (*pb.DropGatheringsR
 		}
 		d.withdraw(tx, key.Member)
 	}
-	if len(keys) < atOnce {
+	if len(keys) < attendeeBatch {
 		conversation.Gatherings.Delete(tx, pb.GatheringKey{Seq: g.seq})
 		tallies.DeleteAll(tx, pb.GatheringTallyBySeq(g.seq))
 		tx.CancelTimer(g.timer(), &pb.TickGatheringRequest{})

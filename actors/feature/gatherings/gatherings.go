@@ -21,7 +21,7 @@ import (
 
 // Feature is the gatherings feature.
 var Feature = entity.Feature{Name: "gatherings", Parts: []entity.Part{
-	conversation.Content(mark, conversation.ContentRules{}), // Only this feature sends gatherings.
+	conversation.Content(entityType, conversation.ContentRules{}), // Only this feature sends gatherings.
 	entity.Command(create),
 	entity.Command(change),
 	entity.Command(move),
@@ -31,7 +31,7 @@ var Feature = entity.Feature{Name: "gatherings", Parts: []entity.Part{
 	entity.Query(mine),
 
 	entity.Command(answer),
-	entity.Command(turnAway),
+	entity.Command(removeAttendee),
 	entity.Query(people),
 	entity.Query(seen),
 	entity.Command(checkIn),
@@ -65,7 +65,7 @@ var Feature = entity.Feature{Name: "gatherings", Parts: []entity.Part{
 		"title": {"Picnic"}, "area": {"", "881fb46741fffff"}, "seats": {"1", "2", "3"}, "guests": {"0", "0", "1"}, "date": {"0", "1", "2"},
 		"state": {"GOING", "GOING", "MAYBE"}, "code": {""}, "tribe_id": {"0"},
 	},
-	TextEntity: mark,
+	TextEntity: entityType,
 }}
 
 // Limits in characters. The first two are those of Discord.
@@ -96,8 +96,8 @@ const (
 	keptForFirsts = 20
 )
 
-// mark is the type of the text entity that tells clients that a text is a gathering. The entity covers the title.
-const mark = "gathering"
+// entityType is the type of the text entity that tells clients that a text is a gathering. The entity covers the title.
+const entityType = "gathering"
 
 var addresses = entity.TableBy[pb.GatheringAddressKey]()
 
@@ -150,7 +150,7 @@ func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 	}
 	all, coming, own := 0, 0, 0
 	for key, row := range conversation.OpenGatherings.Scan(tx, nil) {
-		if all++; row.EndsAt > tx.Now().UnixMilli() && conversation.IsRestrictedPost(tx, key.Seq) == forFewer && !isCalledOff(tx, key.Seq) {
+		if all++; row.EndsAt > tx.Now().UnixMilli() && conversation.IsRestrictedPost(tx, key.Seq) == forFewer && !isFullyCancelled(tx, key.Seq) {
 			coming++
 		}
 		if row.Organiser == me.Number {
@@ -171,8 +171,8 @@ func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 	return nil
 }
 
-// isCalledOff reports whether a gathering has no date left that was not called off.
-func isCalledOff(v entity.Viewer, seq uint64) bool {
+// isFullyCancelled reports whether a gathering has no date left that was not called off.
+func isFullyCancelled(v entity.Viewer, seq uint64) bool {
 	row, _ := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
 	return row.GetLastEndsAt() <= v.Now().UnixMilli()
 }
@@ -185,17 +185,17 @@ func text(v entity.Viewer, title, description string) (*pb.Content, error) {
 	}
 	all := &pb.Text{
 		Text:     strings.TrimSpace(title + "\n" + description),
-		Entities: []*pb.TextEntity{{Type: mark, Length: uint32(conversation.UTF16Units(title))}},
+		Entities: []*pb.TextEntity{{Type: entityType, Length: uint32(conversation.UTF16Units(title))}},
 	}
 	content := &pb.Content{Type: &pb.Content_Text{Text: all}}
 	return content, cmp.Or(
 		conversation.ValidateTextField("the title", title, maxTitleChars),
 		conversation.ValidateTextField("the description", description, maxDescriptionChars),
-		conversation.ValidateContent(v, content, mark))
+		conversation.ValidateContent(v, content, entityType))
 }
 
-// words is the reverse of text.
-func words(post *entity.Event) (title, description string) {
+// parseText is the reverse of text.
+func parseText(post *entity.Event) (title, description string) {
 	title, description, _ = strings.Cut(conversation.PlainText(post.Body.(*pb.MessageSent).Content), "\n")
 	return title, description
 }
@@ -242,21 +242,21 @@ func (g gathering) announce(tx *entity.Tx) {
 			g.LastEndsAt = max(g.LastEndsAt, date.EndsAt)
 		}
 	}
-	g.settle(tx)
+	g.runDue(tx)
 	tx.EmitAnonymous(&pb.GatheringChanged{Seq: g.seq})
 }
 
 func change(tx *entity.Tx, req *pb.ChangeGatheringRequest) (*pb.ChangeGatheringResponse, error) {
-	post, g, err := requireChanger(tx, req.Seq)
+	post, g, err := requireEditor(tx, req.Seq)
 	if err != nil {
 		return nil, err
 	}
-	coming := g.coming(tx)
+	coming := g.upcoming(tx)
 	if len(coming) == 0 {
 		return nil, errOver()
 	}
 	old, address := g.CloneVT(), g.address(tx)
-	title, description := words(post)
+	title, description := parseText(post)
 	g.Area, g.Seats, g.Guests = or(req.Area, g.Area), or(req.Seats, g.Seats), or(req.Guests, g.Guests)
 	content, err := text(tx, or(req.Title, title), or(req.Description, description))
 	if err := cmp.Or(err, g.validate(), g.requireSeats(tx, coming)); err != nil {
@@ -269,7 +269,7 @@ func change(tx *entity.Tx, req *pb.ChangeGatheringRequest) (*pb.ChangeGatheringR
 	}
 	moved, reworded := g.Area != old.Area || g.address(tx) != address, conversation.EditContent(tx, post, content) != 0
 	if moved {
-		g.tell(tx, pb.PostNotice_RESCHEDULED, coming...)
+		g.notifyAttendees(tx, pb.PostNotice_RESCHEDULED, coming...)
 	}
 	if moved || reworded || !proto.Equal(old, g.Gathering) {
 		g.announce(tx)
@@ -296,11 +296,11 @@ func (g gathering) requireSeats(tx *entity.Tx, dates []uint32) error {
 }
 
 func move(tx *entity.Tx, req *pb.MoveGatheringRequest) (*pb.MoveGatheringResponse, error) {
-	post, g, err := requireChanger(tx, req.Seq)
+	post, g, err := requireEditor(tx, req.Seq)
 	if err != nil {
 		return nil, err
 	}
-	d, err := g.dateToCome(tx, req.Date)
+	d, err := g.upcomingDate(tx, req.Date)
 	if err != nil {
 		return nil, err
 	}
@@ -319,7 +319,7 @@ func move(tx *entity.Tx, req *pb.MoveGatheringRequest) (*pb.MoveGatheringRespons
 		return nil, err
 	}
 	g.Dates[i] = to
-	g.tell(tx, pb.PostNotice_RESCHEDULED, d.number)
+	g.notifyAttendees(tx, pb.PostNotice_RESCHEDULED, d.number)
 	g.announce(tx)
 	return &pb.MoveGatheringResponse{}, nil
 }
@@ -336,7 +336,7 @@ func cancel(tx *entity.Tx, req *pb.CancelGatheringRequest) (*pb.CancelGatheringR
 	if !g.mayCancel(tx, me) {
 		return nil, entity.Errorf(entity.Denied, "only the organiser and moderators can call off a gathering")
 	}
-	dates := g.coming(tx)
+	dates := g.upcoming(tx)
 	if req.Date != 0 {
 		if _, err := g.date(req.Date); err != nil {
 			return nil, err
@@ -346,7 +346,7 @@ func cancel(tx *entity.Tx, req *pb.CancelGatheringRequest) (*pb.CancelGatheringR
 	if len(dates) > 0 && me.Number != g.Organiser {
 		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, UserId: post.By, Seq: g.seq, Name: "gathering_cancelled", To: "true"})
 	}
-	g.callOff(tx, dates)
+	g.cancelDates(tx, dates)
 	return &pb.CancelGatheringResponse{}, nil
 }
 
@@ -354,14 +354,14 @@ func (g gathering) mayCancel(v entity.Viewer, me *pb.Member) bool {
 	return me != nil && (me.Number == g.Organiser || conversation.Can(v, me, pb.Right_DELETE_MESSAGES))
 }
 
-func (g gathering) callOff(tx *entity.Tx, dates []uint32) {
+func (g gathering) cancelDates(tx *entity.Tx, dates []uint32) {
 	if len(dates) == 0 {
 		return
 	}
 	for _, number := range dates {
 		g.on(number).Cancelled = true
 	}
-	g.tell(tx, pb.PostNotice_CALLED_OFF, dates...)
+	g.notifyAttendees(tx, pb.PostNotice_CALLED_OFF, dates...)
 	g.announce(tx)
 }
 
@@ -400,8 +400,8 @@ func requireOrganiser(tx *entity.Tx, seq uint64, act string) (*entity.Event, gat
 	return post, g, err
 }
 
-// requireChanger is requireOrganiser for what all readers will see, so they must still have the rights for it.
-func requireChanger(tx *entity.Tx, seq uint64) (*entity.Event, gathering, error) {
+// requireEditor is requireOrganiser for what all readers will see, so they must still have the rights for it.
+func requireEditor(tx *entity.Tx, seq uint64) (*entity.Event, gathering, error) {
 	post, g, err := requireOrganiser(tx, seq, "change a gathering")
 	if err != nil {
 		return nil, g, err

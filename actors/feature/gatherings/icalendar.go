@@ -14,15 +14,15 @@ import (
 // Each date is an event of its own, in UTC. A rule with a zone would be shorter, but dates differ in what the reader is to them,
 // and programs disagree about exceptions and about hours that the clocks skip.
 
-// refreshEvery is how often a calendar asks to be fetched, as RFC 7986 writes it.
-const refreshEvery = "PT1H"
+// refreshInterval is how often a calendar asks to be fetched, as RFC 7986 writes it.
+const refreshInterval = "PT1H"
 
 func download(v *entity.View, req *pb.DownloadGatheringRequest) (*pb.DownloadGatheringResponse, error) {
 	post, g, err := find(v, req.Seq)
 	if err != nil {
 		return nil, err
 	}
-	numbers := g.coming(v)
+	numbers := g.upcoming(v)
 	if req.Date != 0 || len(numbers) == 0 {
 		numbers = []uint32{max(req.Date, 1)}
 	}
@@ -45,8 +45,8 @@ func download(v *entity.View, req *pb.DownloadGatheringRequest) (*pb.DownloadGat
 func subscription(name string, items []*pb.GatheringItem, client string) string {
 	file := ics.NewCalendarFor("Kith")
 	file.SetName(name)
-	file.SetRefreshInterval(refreshEvery)
-	file.SetXPublishedTTL(refreshEvery)
+	file.SetRefreshInterval(refreshInterval)
+	file.SetXPublishedTTL(refreshInterval)
 	for _, item := range items {
 		add(file, item, client)
 	}

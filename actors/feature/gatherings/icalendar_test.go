@@ -8,7 +8,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestTheSequenceOfAnEventGrowsWithASeatAndWithAChange(t *testing.T) {
+func TestICalendar_SequenceGrowsOnSeatOrChange(t *testing.T) {
 	file := ics.NewCalendar()
 	for _, revision := range []uint32{1, 2} {
 		for _, state := range []pb.Attendance_State{pb.Attendance_WAITING, pb.Attendance_GOING} {

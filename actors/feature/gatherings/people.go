@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	// doorsOpen is how long before a date people can be checked in.
-	doorsOpen = 12 * time.Hour
-	// codeLetters follow the number of the ticket in a code. 20 bits are enough, because only the organiser can try one.
-	codeLetters = 4
+	// checkInWindow is how long before a date people can be checked in.
+	checkInWindow = 12 * time.Hour
+	// codeChars follow the number of the ticket in a code. 20 bits are enough, because only the organiser can try one.
+	codeChars = 4
 )
 
 // codeAlphabet is Crockford's: it has no letters that look like digits.
@@ -52,15 +52,15 @@ func people(v *entity.View, req *pb.GatheringPeopleRequest) (*pb.GatheringPeople
 		}
 		after = key.Ticket
 		row, id := d.answerOf(v, ticket.Member), conversation.Name(v, ticket.Member)
-		if id != "" && (organises || id == me.UserId || !row.GetUnlisted() && showsThemselves(v, id)) {
+		if id != "" && (organises || id == me.UserId || !row.GetUnlisted() && isAttendeeVisible(v, id)) {
 			resp.People = append(resp.People, &pb.Attendee{UserId: id, Guests: row.GetGuests(), Arrived: organises && row.GetArrived()})
 		}
 	}
 	return resp, nil
 }
 
-// showsThemselves asks somebody who comes. Without an answer they are left out.
-func showsThemselves(v *entity.View, id string) bool {
+// isAttendeeVisible asks somebody who comes. Without an answer they are left out.
+func isAttendeeVisible(v *entity.View, id string) bool {
 	seen := func(acquainted bool) bool {
 		said, _ := entity.Ask[*pb.SeenAtGatheringResponse](v, &pb.SeenAtGatheringRequest{UserId: id, Acquainted: acquainted})
 		return said.GetYes()
@@ -74,12 +74,12 @@ func seen(v *entity.View, req *pb.SeenAtGatheringRequest) (*pb.SeenAtGatheringRe
 	return &pb.SeenAtGatheringResponse{Yes: may && !user.IsErased(v) && (!user.IsMinor(v) || user.IsClose(v, v.Caller()))}, nil
 }
 
-func turnAway(tx *entity.Tx, req *pb.TurnAwayRequest) (*pb.TurnAwayResponse, error) {
+func removeAttendee(tx *entity.Tx, req *pb.TurnAwayRequest) (*pb.TurnAwayResponse, error) {
 	_, g, err := requireOrganiser(tx, req.Seq, "turn people away")
 	if err != nil {
 		return nil, err
 	}
-	d, err := g.dateToCome(tx, req.Date)
+	d, err := g.upcomingDate(tx, req.Date)
 	if err != nil {
 		return nil, err
 	}
@@ -97,10 +97,10 @@ func turnAway(tx *entity.Tx, req *pb.TurnAwayRequest) (*pb.TurnAwayResponse, err
 		return nil, entity.Errorf(entity.Invalid, "you cannot turn yourself away; change your answer")
 	}
 	d.withdraw(tx, m.Number)
-	d.enter(tx, m.Number, &pb.GatheringAnswer{State: pb.Attendance_TURNED_AWAY})
+	d.putAnswer(tx, m.Number, &pb.GatheringAnswer{State: pb.Attendance_TURNED_AWAY})
 	d.notify(tx, m.UserId, pb.PostNotice_TURNED_AWAY)
 	d.signal(tx, m.Number, g.Organiser)
-	g.settle(tx)
+	g.runDue(tx)
 	return &pb.TurnAwayResponse{}, nil
 }
 
@@ -109,14 +109,14 @@ func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	d, err := g.dateToCome(tx, req.Date)
+	d, err := g.upcomingDate(tx, req.Date)
 	switch {
 	case err != nil:
 		return nil, err
 	case (req.Code == "") == (req.UserId == ""):
 		return nil, entity.Errorf(entity.Invalid, "give either a code or a user_id")
-	case time.UnixMilli(d.StartsAt).Sub(tx.Now()) > doorsOpen:
-		return nil, entity.Errorf(entity.Denied, "people can be checked in from %s before the beginning", conversation.FormatDuration(doorsOpen))
+	case time.UnixMilli(d.StartsAt).Sub(tx.Now()) > checkInWindow:
+		return nil, entity.Errorf(entity.Denied, "people can be checked in from %s before the beginning", conversation.FormatDuration(checkInWindow))
 	}
 	member := d.holderOf(tx, req.Code)
 	if m, _ := conversation.Member(tx, req.UserId); m != nil {
@@ -130,7 +130,7 @@ func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error)
 		row := old.CloneVT()
 		row.Arrived = true
 		d.withdraw(tx, member)
-		d.enter(tx, member, row)
+		d.putAnswer(tx, member, row)
 		d.signal(tx, member, g.Organiser)
 	}
 	return &pb.CheckInResponse{UserId: conversation.Name(tx, member), Guests: old.Guests, Again: old.Arrived}, nil
@@ -140,14 +140,14 @@ func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error)
 func (d date) code(v entity.Viewer, ticket uint64, holder uint32) string {
 	number := strconv.FormatUint(ticket, 10)
 	proof := v.KeyedHash("check-in", entity.JoinCursor(v.Self().ID, d.of.seq, uint64(d.number), ticket), conversation.Name(v, holder))
-	return number + "-" + base32.NewEncoding(codeAlphabet).EncodeToString(proof)[:codeLetters]
+	return number + "-" + base32.NewEncoding(codeAlphabet).EncodeToString(proof)[:codeChars]
 }
 
 // holderOf returns the number of the member with a seat whose code this is, or 0.
 func (d date) holderOf(v entity.Viewer, code string) uint32 {
 	tidy := strings.NewReplacer("-", "", " ", "", "O", "0", "I", "1", "L", "1").Replace
 	code = tidy(strings.ToUpper(code))
-	ticket, err := strconv.ParseUint(code[:max(0, len(code)-codeLetters)], 10, 64)
+	ticket, err := strconv.ParseUint(code[:max(0, len(code)-codeChars)], 10, 64)
 	row, held := tickets.Get(v, d.ticketKey(pb.Attendance_GOING, ticket))
 	if err != nil || !held || tidy(d.code(v, ticket, row.Member)) != code {
 		return 0

@@ -25,10 +25,10 @@ const (
 	maxWaiting = 1000
 	// maxAnswers bounds those of one member that a tribe has. They are withdrawn in the Step in which the member leaves.
 	maxAnswers = 120
-	// atOnce is the number of people whom one Step seats or forgets.
-	atOnce = 100
-	// toldAtOnce is the number of people whom one Step tells. Up to four entities are asked for each, and all their answers may be read.
-	toldAtOnce = 30
+	// attendeeBatch is the number of people whom one Step seats or forgets.
+	attendeeBatch = 100
+	// notifyBatch is the number of people whom one Step tells. Up to four entities are asked for each, and all their answers may be read.
+	notifyBatch = 30
 )
 
 func answer(tx *entity.Tx, req *pb.AnswerGatheringRequest) (*pb.AnswerGatheringResponse, error) {
@@ -50,10 +50,10 @@ func answer(tx *entity.Tx, req *pb.AnswerGatheringRequest) (*pb.AnswerGatheringR
 	}
 	if !proto.Equal(row, old) {
 		d.withdraw(tx, me.Number)
-		d.enter(tx, me.Number, row)
+		d.putAnswer(tx, me.Number, row)
 		conversation.RecordResponse(tx, req.Seq)
-		if left := d.fill(tx, atOnce); left == 0 {
-			d.of.soon(tx)
+		if left := d.promoteWaitlist(tx, attendeeBatch); left == 0 {
+			d.of.scheduleTick(tx)
 		}
 		d.signal(tx, me.Number, d.of.Organiser)
 	}
@@ -81,18 +81,18 @@ func answerable(tx *entity.Tx, me *pb.Member, req *pb.AnswerGatheringRequest) (d
 		return date{}, entity.Errorf(entity.Invalid, "only somebody who is going can bring guests")
 	case !declines && conversation.Of(tx).Frozen:
 		return date{}, entity.Errorf(entity.Denied, "this tribe was dissolved: you can only give back your seat")
-	case !declines && !g.welcomes(tx, conversation.NewReader(tx, tx.Caller())):
+	case !declines && !g.mayAttend(tx, conversation.NewReader(tx, tx.Caller())):
 		return date{}, entity.Errorf(entity.Denied, "you cannot take part in this gathering")
-	case req.State == pb.Attendance_GOING && g.address(tx) != "" && !mayBeLed(tx, conversation.Name(tx, g.Organiser)):
+	case req.State == pb.Attendance_GOING && g.address(tx) != "" && !mayReceiveAddress(tx, conversation.Name(tx, g.Organiser)):
 		return date{}, entity.Errorf(entity.Denied, "minors can only go to an address that a moderator or somebody whom they know has given")
 	case req.State == 0: // Also for what is over: it is their own record.
 		return g.date(req.Date)
 	}
-	return g.dateToCome(tx, req.Date)
+	return g.upcomingDate(tx, req.Date)
 }
 
-// welcomes reports whether somebody who reads a gathering may also come. A moderator reads it past a block, to moderate it.
-func (g gathering) welcomes(v entity.Viewer, reader *conversation.Reader) bool {
+// mayAttend reports whether somebody who reads a gathering may also come. A moderator reads it past a block, to moderate it.
+func (g gathering) mayAttend(v entity.Viewer, reader *conversation.Reader) bool {
 	return reader.CanSeeUser(conversation.Name(v, g.Organiser))
 }
 
@@ -101,7 +101,7 @@ func (d date) decide(tx *entity.Tx, old *pb.GatheringAnswer, req *pb.AnswerGathe
 	switch {
 	case old.GetState() == pb.Attendance_TURNED_AWAY:
 		return nil, entity.Errorf(entity.Denied, "the organiser has taken you off this date")
-	case old.GetArrived() && d.comes(tx) && time.UnixMilli(d.StartsAt).Sub(tx.Now()) < day && // Unless it was moved away since.
+	case old.GetArrived() && d.isUpcoming(tx) && time.UnixMilli(d.StartsAt).Sub(tx.Now()) < day && // Unless it was moved away since.
 		(req.State != old.State || req.Guests != old.Guests):
 		return nil, entity.Errorf(entity.Denied, "you have been checked in, so your answer stays")
 	case req.State == 0:
@@ -131,9 +131,9 @@ func (d date) hasRoom(t *pb.GatheringTally, people uint32) bool {
 	return d.of.Seats == 0 || t.Going+people <= d.of.Seats
 }
 
-// fill gives free seats to those who wait, in their order, but to at most so many. It returns how many more it could have seated.
-func (d date) fill(tx *entity.Tx, most int) (left int) {
-	for ; most > 0 && d.comes(tx) && d.tally(tx).Waiting > 0; most-- {
+// promoteWaitlist gives free seats to those who wait, in their order, but to at most so many. It returns how many more it could have seated.
+func (d date) promoteWaitlist(tx *entity.Tx, most int) (left int) {
+	for ; most > 0 && d.isUpcoming(tx) && d.tally(tx).Waiting > 0; most-- {
 		member := d.firstWaiting(tx)
 		row := d.answerOf(tx, member).CloneVT()
 		row.State, row.Guests = pb.Attendance_GOING, min(row.Guests, d.of.Guests)
@@ -141,7 +141,7 @@ func (d date) fill(tx *entity.Tx, most int) (left int) {
 			break
 		}
 		d.withdraw(tx, member)
-		d.enter(tx, member, row)
+		d.putAnswer(tx, member, row)
 		d.signal(tx, member)
 		d.notify(tx, conversation.Name(tx, member), pb.PostNotice_SEATED)
 	}
@@ -155,8 +155,8 @@ func (d date) firstWaiting(v entity.Viewer) uint32 {
 	return 0
 }
 
-// enter stores the answer of a member who has none. Without a ticket it gets the next. It does nothing for nil.
-func (d date) enter(tx *entity.Tx, member uint32, row *pb.GatheringAnswer) {
+// putAnswer stores the answer of a member who has none. Without a ticket it gets the next. It does nothing for nil.
+func (d date) putAnswer(tx *entity.Tx, member uint32, row *pb.GatheringAnswer) {
 	if row == nil {
 		return
 	}
@@ -219,7 +219,7 @@ func (d date) attendance(v entity.Viewer, member uint32, places uint32) *pb.Atte
 	}
 	own := &pb.Attendance{State: row.State, Guests: row.Guests, Unlisted: row.Unlisted, Arrived: row.Arrived}
 	switch t := d.tally(v); {
-	case row.State == pb.Attendance_GOING && d.comes(v):
+	case row.State == pb.Attendance_GOING && d.isUpcoming(v):
 		own.Code = d.code(v, row.Ticket, member)
 	case row.State != pb.Attendance_WAITING:
 	case row.Ticket == t.LastTicket: // As for everybody in a rush.

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// usualPage and maxPage are numbers of dates: a few screens.
-	usualPage = 20
-	maxPage   = 50
+	// defaultPage and maxPage are numbers of dates: a few screens.
+	defaultPage = 20
+	maxPage     = 50
 	// placesInList bounds how far each date of a list looks for the reader on its waiting list.
 	placesInList = 30
 )
@@ -33,7 +33,7 @@ func get(v *entity.View, req *pb.GetGatheringRequest) (*pb.GetGatheringResponse,
 
 // next returns the number of the next date that can take place, or else of the last.
 func (g gathering) next(v entity.Viewer) uint32 {
-	return append(g.coming(v), uint32(len(g.Dates)))[0]
+	return append(g.upcoming(v), uint32(len(g.Dates)))[0]
 }
 
 // show returns a date of a gathering whose post the reader may read.
@@ -41,11 +41,11 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 	g, me := d.of, reader.Member()
 	item := &pb.GatheringItem{
 		ConversationId: v.Self().ID, Seq: g.seq, Date: d.number, Dates: uint32(len(g.Dates)), By: post.By,
-		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Zone: g.Zone, Repetition: g.Repetition, Cancelled: d.isOff(v),
+		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Zone: g.Zone, Repetition: g.Repetition, Cancelled: d.isCancelled(v),
 		Seats: g.Seats, Guests: g.Guests, Revision: g.Revision, ChangedAt: g.ChangedAt,
 	}
-	item.Title, item.Description = words(post)
-	located := post.By == v.Caller().User || !isSheltered(v, post.By)
+	item.Title, item.Description = parseText(post)
+	located := post.By == v.Caller().User || !isProtectedMinor(v, post.By)
 	if located {
 		item.Area = g.Area
 	}
@@ -58,21 +58,21 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 	if me == nil {
 		return item
 	}
-	item.Member, item.Organises, item.MayCancel = true, me.Number == g.Organiser, d.comes(v) && g.mayCancel(v, me)
+	item.Member, item.Organises, item.MayCancel = true, me.Number == g.Organiser, d.isUpcoming(v) && g.mayCancel(v, me)
 	if item.Mine = d.attendance(v, me.Number, places); item.Organises {
 		item.Arrived = t.Arrived
 	}
 	// A seat on a date that is over does not show where the next ones are.
 	seated := item.Mine.GetState() == pb.Attendance_GOING || item.Mine != nil && entity.QueryMutant(v, mutant.AddressForAll)
-	if item.Organises || item.HasAddress && seated && d.comes(v) && g.welcomes(v, reader) && mayBeLed(v, post.By) {
+	if item.Organises || item.HasAddress && seated && d.isUpcoming(v) && g.mayAttend(v, reader) && mayReceiveAddress(v, post.By) {
 		item.Address = address
 	}
 	return item
 }
 
-// isSheltered reports whether the caller must not learn where an organiser will be: that is a minor who does not know them, and
+// isProtectedMinor reports whether the caller must not learn where an organiser will be: that is a minor who does not know them, and
 // strangers can find the tribe. It may have been hidden when the gathering was announced.
-func isSheltered(v entity.Viewer, organiser string) bool {
+func isProtectedMinor(v entity.Viewer, organiser string) bool {
 	if organiser == "" || conversation.Of(v).Visibility == pb.Conversation_HIDDEN {
 		return false
 	}
@@ -80,9 +80,9 @@ func isSheltered(v entity.Viewer, organiser string) bool {
 	return err != nil || they.Minor && !they.Knows
 }
 
-// mayBeLed reports whether the caller may be given an address by an organiser. No moderator reads it, so a minor
+// mayReceiveAddress reports whether the caller may be given an address by an organiser. No moderator reads it, so a minor
 // gets it only from a moderator, or from somebody who may write to them anyway. A minor is hidden from a moderator who has posed to them.
-func mayBeLed(v entity.Viewer, organiser string) bool {
+func mayReceiveAddress(v entity.Viewer, organiser string) bool {
 	if organiser == v.Caller().User {
 		return true
 	}
@@ -103,7 +103,7 @@ func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResp
 	if !conversation.HasPosts(v) || reader.Member() == nil && (req.Mine || !reader.CanVisit()) {
 		return resp, nil
 	}
-	limit, bytes := int(min(cmp.Or(req.Limit, usualPage), maxPage)), 0
+	limit, bytes := int(min(cmp.Or(req.Limit, defaultPage), maxPage)), 0
 	posts := map[uint64]*entity.Event{} // nil: it is not for the reader
 	for _, d := range candidates(v, req, reader.Member().GetNumber()) {
 		if slices.Compare(d.position(), after) <= 0 {
@@ -155,7 +155,7 @@ func candidates(v *entity.View, req *pb.ListGatheringsRequest, member uint32) (d
 		for i := range uint32(len(g.GetDates())) {
 			switch d := g.on(i + 1); {
 			case req.Mine && g.Organiser != member && !slices.Contains(answered[seq], d.number):
-			case req.Once && (!d.comes(v) || len(dates) > 0 && dates[len(dates)-1].of.seq == seq):
+			case req.Once && (!d.isUpcoming(v) || len(dates) > 0 && dates[len(dates)-1].of.seq == seq):
 			case req.Seq != 0, !d.isOver(v), req.Recent && d.Stage != pb.Gathering_Date_FORGOTTEN:
 				dates = append(dates, d)
 			}
@@ -195,7 +195,7 @@ func collect(v *entity.View, each []*pb.ListGatheringsRequest, most int) (all []
 			}
 		}
 		slices.SortStableFunc(all, func(a, b *pb.GatheringItem) int { return cmp.Compare(a.StartsAt, b.StartsAt) })
-		all, full = fitting(all, most)
+		all, full = truncateToFit(all, most)
 		var more []*pb.ListGatheringsRequest
 		for i, said := range pages {
 			if page := said.Reply.GetGatherings(); said.Reply.GetCursor() != "" && (!full || page[len(page)-1].StartsAt < all[len(all)-1].StartsAt) {
@@ -208,8 +208,8 @@ func collect(v *entity.View, each []*pb.ListGatheringsRequest, most int) (all []
 	return all, full, err
 }
 
-// fitting returns the first dates, up to the one with which they are so many, or have the bytes of a calendar.
-func fitting(items []*pb.GatheringItem, most int) (first []*pb.GatheringItem, full bool) {
+// truncateToFit returns the first dates, up to the one with which they are so many, or have the bytes of a calendar.
+func truncateToFit(items []*pb.GatheringItem, most int) (first []*pb.GatheringItem, full bool) {
 	left := maxCalendarBytes
 	for i, item := range items {
 		if left -= item.SizeVT(); left <= 0 || i+1 == most {

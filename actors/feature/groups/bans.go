@@ -44,13 +44,13 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 	case !known && invited:
 		return &pb.RemoveResponse{}, nil
 	case !known:
-		return nil, nobody(tx)
+		return nil, errNoSuchMember(tx)
 	case req.UserId == me.UserId:
 		return nil, entity.Errorf(entity.Invalid, "you cannot remove yourself; use Groups.Leave")
 	case them.GetRole() == pb.Role_OWNER && tx.Caller().IsTenant():
 		return nil, entity.Errorf(entity.Denied, "the owner cannot be removed; suspend them, or use Groups.Dissolve")
 	case !conversation.Outranks(tx, me, them):
-		return nil, notOver(me, them, "remove")
+		return nil, errOutranked(me, them, "remove")
 	case conversation.Of(tx).JoinRule == pb.JoinRule_OPEN && conversation.ModeratesParentTribe(tx, req.UserId):
 		return nil, entity.Errorf(entity.Denied, "an open group of a tribe is open to the tribe's moderators; close it first")
 	}
@@ -58,7 +58,7 @@ func remove(tx *entity.Tx, req *pb.RemoveRequest) (*pb.RemoveResponse, error) {
 		ban(tx, &pb.Ban{UserId: req.UserId, By: me.Number, At: tx.Now().UnixMilli(), Until: until})
 	}
 	if there {
-		conversation.RemoveMember(tx, farewell(tx, &pb.MemberRemoved{UserId: req.UserId}), req.UserId)
+		conversation.RemoveMember(tx, exitEvent(tx, &pb.MemberRemoved{UserId: req.UserId}), req.UserId)
 		reviewInvitations(tx, them)
 	} else if old == nil { // They may be reading what is public.
 		tx.SignalAnonymous([]uint64{banKey(tx, req.UserId).User}, &pb.AccessChanged{})
@@ -75,7 +75,7 @@ func ban(tx *entity.Tx, row *pb.Ban) {
 	key := banKey(tx, row.UserId)
 	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_BANNED, UserId: row.UserId, Until: row.Until})
 	conversation.Bans.Put(tx, key, row)
-	timeSanctions(tx, key)
+	scheduleSanctionEnd(tx, key)
 }
 
 // liftBan has no event, because only admins may see who is banned.
@@ -84,7 +84,7 @@ func liftBan(tx *entity.Tx, user string) {
 	if row, ok := conversation.Bans.Get(tx, key); ok {
 		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_UNBANNED, UserId: row.UserId})
 		conversation.Bans.Delete(tx, key)
-		timeSanctions(tx, key)
+		scheduleSanctionEnd(tx, key)
 	}
 }
 

@@ -14,7 +14,7 @@ const (
 	maxAttributeKeyBytes   = 16
 	maxAttributeValueBytes = 512
 	maxAttributesBytes     = 4 << 10 // Keys and values of one member.
-	maxCardsAtOnce         = 10
+	maxCardsPerCall        = 10
 	// maxAttributes bounds their number, because each takes 20 more bytes as JSON.
 	maxAttributes = 64
 )
@@ -24,8 +24,8 @@ func getMembers(v *entity.View, req *pb.GetGroupMembersRequest) (*pb.GetGroupMem
 	if err != nil {
 		return nil, err
 	}
-	if len(req.UserIds) > maxCardsAtOnce {
-		return nil, entity.Errorf(entity.TooLarge, "at most %d members can be read at a time", maxCardsAtOnce)
+	if len(req.UserIds) > maxCardsPerCall {
+		return nil, entity.Errorf(entity.TooLarge, "at most %d members can be read at a time", maxCardsPerCall)
 	}
 	resp, moderator, reader := &pb.GetGroupMembersResponse{}, seesSanctions(v, me), conversation.NewReader(v, v.Caller())
 	for i, id := range req.UserIds {
@@ -75,7 +75,7 @@ func setTitle(tx *entity.Tx, req *pb.SetMemberTitleRequest) (*pb.SetMemberTitleR
 		return nil, err
 	case title == them.Title:
 		return &pb.SetMemberTitleResponse{}, nil
-	case title != "" && them.Number != me.Number && !mayRaise(tx, them):
+	case title != "" && them.Number != me.Number && !mayPromote(tx, them):
 		return nil, entity.Errorf(entity.Denied, "this person cannot be given a title")
 	}
 	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_TITLE_SET, UserId: them.UserId, Name: title})
@@ -93,7 +93,7 @@ func requireCard(tx *entity.Tx, user, act string) (me, them *pb.Member, err erro
 		return nil, nil, err
 	}
 	if them, err = find(tx, user); err == nil && me.Role != pb.Role_OWNER && !conversation.Outranks(tx, me, them) {
-		err = notOver(me, them, act)
+		err = errOutranked(me, them, act)
 	}
 	return me, them, err
 }
@@ -107,7 +107,7 @@ func setAttributes(tx *entity.Tx, req *pb.SetMemberAttributesRequest) (*pb.SetMe
 		if err := conversation.RequireNotDenied(tx, me, pb.Right_SEND); err != nil {
 			return nil, err
 		}
-		if them.Number != me.Number && !mayRaise(tx, them) {
+		if them.Number != me.Number && !mayPromote(tx, them) {
 			return nil, entity.Errorf(entity.Denied, "this person cannot be given attributes")
 		}
 	}

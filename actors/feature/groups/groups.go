@@ -138,7 +138,7 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 	if len(req.UserIds) == 0 {
 		return resp, nil
 	}
-	willing, err := ask(tx, req.UserIds, 0)
+	willing, err := filterAddable(tx, req.UserIds, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +149,7 @@ func create(tx *entity.Tx, req *pb.CreateGroupRequest) (*pb.CreateGroupResponse,
 
 func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) {
 	if _, there := conversation.Member(v, v.Caller().User); !there && !v.Caller().IsTenant() {
-		return face(v, req)
+		return publicPreview(v, req)
 	}
 	info, me, err := require(v)
 	if err != nil {
@@ -167,15 +167,15 @@ func get(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) 
 	}
 	rights := conversation.RightsOf(v, me)
 	if resp.Rights = rights.List(); rights.Has(pb.Right_APPROVE) {
-		open, _ := countRequests(v, requestsAtOnce)
+		open, _ := countRequests(v, requestsBatch)
 		resp.Requests = uint32(open)
 	}
 	return resp, nil
 }
 
-// face returns what a conversation shows to people who may join it, or may ask to.
-func face(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) {
-	way, err := wayIn(v, req.Link)
+// publicPreview returns what a conversation shows to people who may join it, or may ask to.
+func publicPreview(v *entity.View, req *pb.GetGroupRequest) (*pb.GetGroupResponse, error) {
+	way, err := joinMethodFor(v, req.Link)
 	if err != nil {
 		return nil, err
 	}

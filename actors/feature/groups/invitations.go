@@ -24,8 +24,8 @@ var (
 )
 
 var (
-	invitedPeople  = entity.TableBy[pb.InvitedPersonKey]()
-	channelRations = entity.OneRow[pb.ChannelRation]()
+	invitedPeople = entity.TableBy[pb.InvitedPersonKey]()
+	channelQuotas = entity.OneRow[pb.ChannelRation]()
 )
 
 func invitedKey(v entity.Viewer, user string) pb.InvitedPersonKey {
@@ -37,12 +37,12 @@ const (
 	maxInviters = 16
 	// maxFromOne bounds the invitations that somebody has from one person, so that others still arrive.
 	maxFromOne = 10
-	// reviewedAtOnce is the number of invitations, dialogs or members that one Step looks at.
-	reviewedAtOnce = 50
+	// reviewBatch is the number of invitations, dialogs or members that one Step looks at.
+	reviewBatch = 50
 )
 
-// payInvitations checks that the conversation has room for invitations, and takes them from the caller's ration.
-func payInvitations(tx *entity.Tx, users []string) error {
+// chargeInvitations checks that the conversation has room for invitations, and takes them from the caller's ration.
+func chargeInvitations(tx *entity.Tx, users []string) error {
 	n, most := 0, maxInvitations.Of(tx)
 	for _, user := range users {
 		if !invitedPeople.Has(tx, invitedKey(tx, user)) {
@@ -56,29 +56,29 @@ func payInvitations(tx *entity.Tx, users []string) error {
 		return entity.Errorf(entity.TooLarge, "at most %d people can have an open invitation to a %s", most, conversation.Noun(conversation.Of(tx)))
 	}
 	if len(users) > 0 && conversation.HidesMembers(tx) {
-		useChannelRation(tx, len(users))
+		useChannelQuota(tx, len(users))
 	}
 	return spend(tx, len(users))
 }
 
-// payBlindly is payInvitations for somebody who may not see the members. The number of open invitations would tell them who is
+// chargeAllNamed is chargeInvitations for somebody who may not see the members. The number of open invitations would tell them who is
 // one. So everybody whom they name counts, towards a ration that allows max_invitations in the time that an invitation lasts.
-func payBlindly(tx *entity.Tx, named int) error {
-	if row, _ := channelRations.Get(tx); maxInvitations.Of(tx) == 0 || channelRation(tx).Exhausted(tx.Now(), row.GetCountsUntil()) {
+func chargeAllNamed(tx *entity.Tx, named int) error {
+	if row, _ := channelQuotas.Get(tx); maxInvitations.Of(tx) == 0 || channelQuota(tx).Exhausted(tx.Now(), row.GetCountsUntil()) {
 		return entity.Errorf(entity.TooLarge, "many people have been invited here today; try again tomorrow")
 	}
-	useChannelRation(tx, named)
+	useChannelQuota(tx, named)
 	return spend(tx, named)
 }
 
-func channelRation(tx *entity.Tx) user.DailyQuota {
+func channelQuota(tx *entity.Tx) user.DailyQuota {
 	return user.DailyQuota(max(1, time.Duration(maxInvitations.Of(tx))*24*time.Hour/invitationWindow.Of(tx)))
 }
 
-func useChannelRation(tx *entity.Tx, n int) {
-	row := channelRations.Edit(tx)
-	row.CountsUntil = channelRation(tx).UseMany(tx.Now(), row.CountsUntil, n)
-	channelRations.Put(tx, row)
+func useChannelQuota(tx *entity.Tx, n int) {
+	row := channelQuotas.Edit(tx)
+	row.CountsUntil = channelQuota(tx).UseMany(tx.Now(), row.CountsUntil, n)
+	channelQuotas.Put(tx, row)
 }
 
 // sendInvitation runs on the conversation. For somebody who was banned it lifts the ban: the caller has
@@ -174,7 +174,7 @@ func void(tx *entity.Tx, req *pb.VoidInvitationsRequest) (*pb.VoidInvitationsRes
 			invitedPeople.Put(tx, key, &pb.InvitedPerson{UserId: row.UserId, Declined: row.Declined})
 			tx.Tell(entity.User(tx.Self().Tenant, row.UserId), &pb.UninvitedRequest{ConversationId: tx.Self().ID, Declined: true})
 		}
-		if rows++; rows == reviewedAtOnce {
+		if rows++; rows == reviewBatch {
 			tx.Continue(&pb.VoidInvitationsRequest{After: key.User})
 			break
 		}
@@ -230,7 +230,7 @@ func invited(tx *entity.Tx, req *pb.InvitedRequest) (*pb.InvitedResponse, error)
 		return &pb.InvitedResponse{}, nil
 	}
 	key := pb.InvitationKey{Conversation: req.ConversationId}
-	if user.DecideContact(tx, user.Requester{Caller: tx.Caller()}, pb.Act_INVITE) == user.ContactIgnored || !user.Invitations.Has(tx, key) && full(tx) {
+	if user.DecideContact(tx, user.Requester{Caller: tx.Caller()}, pb.Act_INVITE) == user.ContactIgnored || !user.Invitations.Has(tx, key) && inboxFull(tx) {
 		user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.ConversationId))
 		return &pb.InvitedResponse{}, nil
 	}
@@ -240,8 +240,8 @@ func invited(tx *entity.Tx, req *pb.InvitedRequest) (*pb.InvitedResponse, error)
 	return &pb.InvitedResponse{}, nil
 }
 
-// full reports whether the user has no room for another invitation from the caller.
-func full(tx *entity.Tx) bool {
+// inboxFull reports whether the user has no room for another invitation from the caller.
+func inboxFull(tx *entity.Tx) bool {
 	all, theirs := 0, 0
 	for _, row := range user.Invitations.Scan(tx, nil) {
 		if all++; row.By == tx.Caller().User {

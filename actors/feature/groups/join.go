@@ -16,7 +16,7 @@ func invite(tx *entity.Tx, req *pb.InviteRequest) (*pb.InviteResponse, error) {
 	if len(req.UserIds) == 0 {
 		return nil, entity.Errorf(entity.Invalid, "user_ids is empty: list the people to invite")
 	}
-	willing, err := ask(tx, req.UserIds, req.Via)
+	willing, err := filterAddable(tx, req.UserIds, req.Via)
 	if err != nil {
 		return nil, err
 	}
@@ -51,10 +51,10 @@ func requireInviter(tx *entity.Tx, via uint64) (*pb.Member, error) {
 	return me, conversation.RequireRight(tx, me, pb.Right_INVITE)
 }
 
-// ask returns those of the given users whom the caller may add without an invitation. Each of
+// filterAddable returns those of the given users whom the caller may add without an invitation. Each of
 // them decides that. Many allow it to people with whom they have a direct conversation, or share
 // the conversation via.
-func ask(tx *entity.Tx, users []string, via uint64) (willing []string, err error) {
+func filterAddable(tx *entity.Tx, users []string, via uint64) (willing []string, err error) {
 	if most := conversation.MaxInvites.Of(tx); len(users) > most {
 		return nil, entity.Errorf(entity.TooLarge, "at most %d people can be invited at a time", most)
 	}
@@ -108,7 +108,7 @@ func vouch(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, error) {
 // admitAll lets in those of the given users who are willing, and invites the others and those
 // who were members before. Banned users are only invited with an amnesty. If the caller may not see the
 // members, the result does not depend on who is a member or is banned.
-func admitAll(tx *entity.Tx, users, willing []string, amnesty bool) (*pb.InviteResponse, error) {
+func admitAll(tx *entity.Tx, users, willing []string, liftBans bool) (*pb.InviteResponse, error) {
 	me, err := conversation.RequireMember(tx)
 	if err != nil {
 		return nil, err
@@ -122,7 +122,7 @@ func admitAll(tx *entity.Tx, users, willing []string, amnesty bool) (*pb.InviteR
 		m, there := conversation.Member(tx, user)
 		left := m != nil && !there && !entity.IsAssistant(user) // It could not accept an invitation.
 		will := slices.Contains(willing, user)
-		barred := !there && (!amnesty && banned(tx, user) || conversation.RequireEligible(tx, user) != nil)
+		barred := !there && (!liftBans && banned(tx, user) || conversation.RequireEligible(tx, user) != nil)
 		switch {
 		case there || barred:
 		case will && !left:
@@ -140,9 +140,9 @@ func admitAll(tx *entity.Tx, users, willing []string, amnesty bool) (*pb.InviteR
 		}
 	}
 	if sees {
-		err = payInvitations(tx, asked)
+		err = chargeInvitations(tx, asked)
 	} else {
-		err = payBlindly(tx, len(resp.UserIds)+len(resp.Invited))
+		err = chargeAllNamed(tx, len(resp.UserIds)+len(resp.Invited))
 	}
 	if err != nil {
 		return nil, err
@@ -153,16 +153,16 @@ func admitAll(tx *entity.Tx, users, willing []string, amnesty bool) (*pb.InviteR
 	if len(fresh) == 0 {
 		return resp, nil
 	}
-	return resp, admit(tx, way{how: pb.Admission_ADDED}, fresh...)
+	return resp, admit(tx, joinMethod{how: pb.Admission_ADDED}, fresh...)
 }
 
 // admit is the end of all ways in. It lifts bans, and ends invitations and requests. In a channel there is no event, because
 // subscribers may not see who else subscribes.
-func admit(tx *entity.Tx, w way, users ...string) error {
+func admit(tx *entity.Tx, w joinMethod, users ...string) error {
 	if err := requireRoom(tx, len(users)); err != nil {
 		return err
 	}
-	by := opener(tx, w)
+	by := admittedBy(tx, w)
 	for _, user := range users {
 		liftBan(tx, user)
 		endInvitation(tx, user)
@@ -206,7 +206,7 @@ func join(tx *entity.Tx, req *pb.JoinRequest) (*pb.JoinResponse, error) {
 		_, _, err := require(tx)
 		return &pb.JoinResponse{}, err // They are in it already.
 	}
-	way, err := wayIn(tx, req.Link)
+	way, err := joinMethodFor(tx, req.Link)
 	switch {
 	case err != nil:
 		return nil, err
@@ -216,30 +216,30 @@ func join(tx *entity.Tx, req *pb.JoinRequest) (*pb.JoinResponse, error) {
 	return &pb.JoinResponse{}, admit(tx, way, user)
 }
 
-// A way is how somebody gets in.
-type way struct {
+// A joinMethod is how somebody gets in.
+type joinMethod struct {
 	how  pb.Admission_How
 	link uint32 // its id; 0: none
 }
 
-// wayIn returns the easiest way in for the caller, who may have the token of a link. APPROVED means that they can only ask.
-func wayIn(v entity.Viewer, token string) (way, error) {
-	var w way
+// joinMethodFor returns the easiest way in for the caller, who may have the token of a link. APPROVED means that they can only ask.
+func joinMethodFor(v entity.Viewer, token string) (joinMethod, error) {
+	var w joinMethod
 	switch id, link := findLink(v, token); {
 	case closed(v) || outsideTribe(v):
 	case link != nil && !link.NeedsApproval:
-		w = way{pb.Admission_LINK, id}
+		w = joinMethod{pb.Admission_LINK, id}
 	case conversation.Of(v).JoinRule == pb.JoinRule_OPEN:
 		w.how = pb.Admission_OPEN
 	case isInvited(v):
 		w.how = pb.Admission_INVITATION
 	case link != nil || conversation.Of(v).JoinRule == pb.JoinRule_BY_REQUEST:
-		w = way{pb.Admission_APPROVED, id}
+		w = joinMethod{pb.Admission_APPROVED, id}
 	}
 	switch {
-	case w == way{} && token != "":
+	case w == joinMethod{} && token != "":
 		return w, entity.Errorf(entity.NotFound, "this link does not work: it may have expired, or have been revoked or used up")
-	case w == way{}:
+	case w == joinMethod{}:
 		return w, conversation.ErrNotFound()
 	case w.how == pb.Admission_OPEN && conversation.ModeratesParentTribe(v, v.Caller().User): // No member has a corner of a tribe that is open to all but them.
 		return w, nil

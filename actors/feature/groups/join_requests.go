@@ -16,8 +16,8 @@ import (
 // A request to join is a row of the conversation, which moderators read, and a row of the person, which counts it.
 
 const (
-	// requestLife is how long a request waits for a decision, and declinedWait how long somebody waits who was declined.
-	requestLife  = 30 * 24 * time.Hour
+	// requestTTL is how long a request waits for a decision, and declinedWait how long somebody waits who was declined.
+	requestTTL   = 30 * 24 * time.Hour
 	declinedWait = 24 * time.Hour
 	// maxRequests bounds the open requests of a conversation, and as many declined ones are remembered: one Step reads them all.
 	maxRequests = 500
@@ -25,8 +25,8 @@ const (
 	maxOwnRequests = 20
 	// maxRequestChars bounds the text of a request.
 	maxRequestChars = 500
-	// requestsAtOnce bounds a page of requests, and how far Get counts them.
-	requestsAtOnce = 100
+	// requestsBatch bounds a page of requests, and how far Get counts them.
+	requestsBatch = 100
 )
 
 var (
@@ -68,7 +68,7 @@ func askToJoin(tx *entity.Tx, req *pb.AskToJoinRequest) (*pb.AskToJoinResponse, 
 	if _, here := conversation.Member(tx, me); here {
 		return nil, entity.Errorf(entity.Conflict, "you are a member already")
 	}
-	way, err := wayIn(tx, req.Link)
+	way, err := joinMethodFor(tx, req.Link)
 	old := requestOf(tx, me)
 	switch {
 	case err != nil:
@@ -90,7 +90,7 @@ func askToJoin(tx *entity.Tx, req *pb.AskToJoinRequest) (*pb.AskToJoinResponse, 
 	if err := requireRoomForRequest(tx); err != nil {
 		return nil, err
 	}
-	row := &pb.Applicant{UserId: me, Text: req.Text, At: tx.Now().UnixMilli(), Until: tx.Now().Add(requestLife).UnixMilli(), Link: way.link}
+	row := &pb.Applicant{UserId: me, Text: req.Text, At: tx.Now().UnixMilli(), Until: tx.Now().Add(requestTTL).UnixMilli(), Link: way.link}
 	applicants.Put(tx, applicantKey(tx, me), row)
 	tx.Tell(tx.Caller().Ref(), &pb.NoteJoinRequestRequest{ConversationId: tx.Self().ID, UserId: me, Until: row.Until})
 	conversation.SignalModerators(tx, pb.Right_APPROVE, &pb.JoinRequestsChanged{})
@@ -176,12 +176,12 @@ func listRequests(v *entity.View, req *pb.ListJoinRequestsRequest) (*pb.ListJoin
 			}
 		}
 	}
-	page, cursor := entity.TakePage(open, min(limit, requestsAtOnce), func(k pb.ApplicantKey) uint64 { return k.User })
+	page, cursor := entity.TakePage(open, min(limit, requestsBatch), func(k pb.ApplicantKey) uint64 { return k.User })
 	resp := &pb.ListJoinRequestsResponse{Cursor: cursor}
 	for _, row := range page {
 		link, _ := links.Get(v, pb.InviteLinkKey{Id: row.Link})
 		item := &pb.JoinRequestItem{UserId: row.UserId, At: row.At, LinkName: link.GetName()}
-		if row.Text != "" && reaches(v, row.UserId, me) {
+		if row.Text != "" && mayContact(v, row.UserId, me) {
 			item.Text = row.Text
 		}
 		resp.Requests = append(resp.Requests, item)
@@ -189,8 +189,8 @@ func listRequests(v *entity.View, req *pb.ListJoinRequestsRequest) (*pb.ListJoin
 	return resp, nil
 }
 
-// reaches reports whether a moderator may be shown the words of somebody. A request must not be a way around a block, or to a minor.
-func reaches(v *entity.View, from string, to *pb.Member) bool {
+// mayContact reports whether a moderator may be shown the words of somebody. A request must not be a way around a block, or to a minor.
+func mayContact(v *entity.View, from string, to *pb.Member) bool {
 	if to.UserId == "" {
 		return true
 	}
@@ -210,7 +210,7 @@ func decide(tx *entity.Tx, req *pb.DecideJoinRequestRequest) (*pb.DecideJoinRequ
 		return nil, entity.Errorf(entity.Denied, "nobody can join this %s any more", conversation.Noun(conversation.Of(tx)))
 	}
 	if req.Approve {
-		return &pb.DecideJoinRequestResponse{}, admit(tx, way{pb.Admission_APPROVED, row.Link}, req.UserId)
+		return &pb.DecideJoinRequestResponse{}, admit(tx, joinMethod{pb.Admission_APPROVED, row.Link}, req.UserId)
 	}
 	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_REQUEST_DECLINED, UserId: req.UserId})
 	endRequestsOf(tx, req.UserId)
@@ -227,7 +227,7 @@ func endRequests(tx *entity.Tx, req *pb.EndJoinRequestsRequest) (*pb.EndJoinRequ
 	}
 	rows := 0
 	for key, row := range applicants.Scan(tx, nil) {
-		if rows++; rows > reviewedAtOnce {
+		if rows++; rows > reviewBatch {
 			tx.Continue(req)
 			break
 		}

@@ -37,8 +37,8 @@ func createLink(tx *entity.Tx, req *pb.CreateInviteLinkRequest) (*pb.CreateInvit
 	switch err := validateLine(req.Name, "the name of a link", maxLinkNameChars); {
 	case err != nil:
 		return nil, err
-	case ended(tx, req.Until) || req.Until > tx.Now().Add(longestSanction).UnixMilli():
-		return nil, entity.Errorf(entity.Invalid, "a link expires within the next %s, or never", conversation.FormatDuration(longestSanction))
+	case ended(tx, req.Until) || req.Until > tx.Now().Add(maxSanction).UnixMilli():
+		return nil, entity.Errorf(entity.Invalid, "a link expires within the next %s, or never", conversation.FormatDuration(maxSanction))
 	case req.MaxUses > maxLinkUses:
 		return nil, entity.Errorf(entity.TooLarge, "a link can be limited to at most %d people", maxLinkUses)
 	case req.MaxUses != 0 && req.NeedsApproval:

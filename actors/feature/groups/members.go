@@ -85,7 +85,7 @@ func setRole(tx *entity.Tx, req *pb.SetRoleRequest) (*pb.SetRoleResponse, error)
 		return &pb.SetRoleResponse{}, nil // Nothing changes, so there is no event.
 	case req.UserId == me.UserId && !stepsDown:
 		return nil, entity.Errorf(entity.Invalid, "a %s needs an owner: make somebody else the owner instead", conversation.Noun(info))
-	case req.Role > them.Role && (entity.IsAssistant(them.UserId) || !mayRaise(tx, them)):
+	case req.Role > them.Role && (entity.IsAssistant(them.UserId) || !mayPromote(tx, them)):
 		return nil, entity.Errorf(entity.Denied, "this person cannot be given a role")
 	}
 	mine := pb.Role_ADMIN
@@ -113,10 +113,10 @@ func showsRoles(v entity.Viewer) bool {
 	return conversation.HidesMembers(v) || conversation.Of(v).GetJoinRule() == pb.JoinRule_OPEN
 }
 
-// mayRaise reports whether the caller may give somebody a higher role: never after their block. Whoever was only added
+// mayPromote reports whether the caller may give somebody a higher role: never after their block. Whoever was only added
 // has not chosen the conversation, so where strangers see roles they have to be somebody whom the caller could add.
 // So has, everywhere, whoever has blocked the person who added them: the caller may be a second account of that person.
-func mayRaise(tx *entity.Tx, them *pb.Member) bool {
+func mayPromote(tx *entity.Tx, them *pb.Member) bool {
 	if tx.Caller().Key() == "" && (showsRoles(tx) && !conversation.IsActiveMember(tx, them.UserId) || len(conversation.Blockers(tx, []string{them.UserId}, "", false)) > 0) {
 		return len(conversation.Addable(tx, []string{them.UserId}, nil)) > 0
 	}
@@ -144,18 +144,18 @@ func leave(tx *entity.Tx, _ *pb.LeaveRequest) (*pb.LeaveResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !bequeath(tx, me) {
+	if !transferOwnership(tx, me) {
 		return nil, entity.Errorf(entity.Denied, "make somebody else the owner before you leave, or dissolve the %s", conversation.Noun(conversation.Of(tx)))
 	}
-	conversation.RemoveMember(tx, farewell(tx, &pb.MemberLeft{UserId: me.UserId}), me.UserId)
+	conversation.RemoveMember(tx, exitEvent(tx, &pb.MemberLeft{UserId: me.UserId}), me.UserId)
 	reviewInvitations(tx, me)
 	return &pb.LeaveResponse{}, nil
 }
 
-// farewell returns the last event that a person receives when they leave or are removed. In a
+// exitEvent returns the last event that a person receives when they leave or are removed. In a
 // channel it names nobody. It must be an event and not a signal: a signal may be lost, and it
 // has no seq that could mark the end of what the person may read.
-func farewell(tx *entity.Tx, said entity.Message) entity.Message {
+func exitEvent(tx *entity.Tx, said entity.Message) entity.Message {
 	if conversation.HidesMembers(tx) {
 		return &pb.SubscriberLeft{}
 	}
@@ -195,9 +195,9 @@ func find(tx *entity.Tx, user string) (*pb.Member, error) {
 	if them, ok := conversation.Member(tx, user); ok {
 		return them, nil
 	}
-	return nil, nobody(tx)
+	return nil, errNoSuchMember(tx)
 }
 
-func nobody(tx *entity.Tx) error {
+func errNoSuchMember(tx *entity.Tx) error {
 	return entity.Errorf(entity.NotFound, "this person is not a member of this %s", conversation.Noun(conversation.Of(tx)))
 }

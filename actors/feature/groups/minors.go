@@ -26,7 +26,7 @@ func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 
 // reviewJoined includes what the user has left, because they may come back.
 func reviewJoined(tx *entity.Tx, req *pb.ReviewJoinedRequest) (*pb.ReviewJoinedResponse, error) {
-	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +47,7 @@ func reviewJoined(tx *entity.Tx, req *pb.ReviewJoinedRequest) (*pb.ReviewJoinedR
 // reviewAdded names who has added a minor, or some of those whom an adult has added or invited.
 // Whoever has taken part has chosen to stay.
 func reviewAdded(tx *entity.Tx, req *pb.ReviewAddedRequest) (*pb.ReviewAddedResponse, error) {
-	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	subject, here := conversation.Member(tx, req.UserId)
 	if err != nil || subject == nil || conversation.Of(tx).GetType() == pb.Conversation_PAGE {
 		return &pb.ReviewAddedResponse{}, err
@@ -95,8 +95,8 @@ func undoAdding(tx *entity.Tx, req *pb.UndoAddingRequest) (*pb.UndoAddingRespons
 	account, _ := user.Accounts.Get(tx)
 	row, _ := adders.Get(tx, pb.AdderKey{User: entity.UserNumber(tx.Self().Tenant, req.UserId)})
 	rest := slices.DeleteFunc(slices.Sorted(slices.Values(row.GetConversationIds())), func(id uint64) bool { return id <= req.After })
-	if len(rest) > reviewedAtOnce {
-		rest = rest[:reviewedAtOnce]
+	if len(rest) > reviewBatch {
+		rest = rest[:reviewBatch]
 		tx.Continue(&pb.UndoAddingRequest{UserId: req.UserId, After: rest[len(rest)-1]})
 	}
 	for _, id := range rest {
@@ -114,6 +114,6 @@ func withdraw(tx *entity.Tx, req *pb.WithdrawMinorRequest) (*pb.WithdrawMinorRes
 	if !here || conversation.IsActiveMember(tx, req.UserId) {
 		return &pb.WithdrawMinorResponse{}, nil
 	}
-	showOut(tx, minor)
+	removeAsIfLeft(tx, minor)
 	return &pb.WithdrawMinorResponse{}, nil
 }

@@ -19,23 +19,23 @@ var maxInvited = entity.NewInt("max_invitations_per_day", 200, entity.Setting[in
 	Profiles: map[string]int{"bench": 1_000_000},
 	About:    "bounds the invitations that somebody can send in a day to people whom they may not add; the call that exceeds it is the last one. 200: a club or a wedding."})
 
-// addersAtOnce is how many people's rations all those have together whom the user has not chosen.
-const addersAtOnce = 2
+// strangerQuotaFactor is how many people's rations all those have together whom the user has not chosen.
+const strangerQuotaFactor = 2
 
 // maxRemembered bounds the conversations in the row of one adder, so that it stays below 5 KB.
 const maxRemembered = 500
 
 var (
-	adders  = entity.TableBy[pb.AdderKey]()
-	rations = entity.OneRow[pb.GroupRations]()
+	adders      = entity.TableBy[pb.AdderKey]()
+	dailyQuotas = entity.OneRow[pb.GroupRations]()
 )
 
 // addsTooOften reports whether the caller has used up their ration. An app adds people where it likes.
 func addsTooOften(v *entity.View) bool {
 	row, _ := adders.Get(v, pb.AdderKey{User: v.Caller().Number})
-	all, _ := rations.Get(v)
+	all, _ := dailyQuotas.Get(v)
 	return v.Caller().Key() == "" && (user.DailyQuota(maxAdded.Of(v)).Exhausted(v.Now(), row.GetCountsUntil()) ||
-		user.DailyQuota(addersAtOnce*maxAdded.Of(v)).Exhausted(v.Now(), all.GetAddedUntil()) && !user.IsClose(v, v.Caller()))
+		user.DailyQuota(strangerQuotaFactor*maxAdded.Of(v)).Exhausted(v.Now(), all.GetAddedUntil()) && !user.IsClose(v, v.Caller()))
 }
 
 func added(tx *entity.Tx, said *pb.DialogJoined) error {
@@ -52,9 +52,9 @@ func added(tx *entity.Tx, said *pb.DialogJoined) error {
 	row.CountsUntil = user.DailyQuota(maxAdded.Of(tx)).Use(tx.Now(), row.CountsUntil)
 	adders.Put(tx, key, row)
 	if !user.IsClose(tx, by) {
-		all := rations.Edit(tx)
-		all.AddedUntil = user.DailyQuota(addersAtOnce*maxAdded.Of(tx)).Use(tx.Now(), all.AddedUntil)
-		rations.Put(tx, all)
+		all := dailyQuotas.Edit(tx)
+		all.AddedUntil = user.DailyQuota(strangerQuotaFactor*maxAdded.Of(tx)).Use(tx.Now(), all.AddedUntil)
+		dailyQuotas.Put(tx, all)
 	}
 	return nil
 }

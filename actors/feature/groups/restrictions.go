@@ -11,8 +11,8 @@ import (
 // A sanction is a restriction or a ban. One timer for each person ends both. Like Telegram, we take a time that is very
 // near or very far as for ever, so that a client with a wrong clock does not lift by mistake what it wanted to impose.
 const (
-	shortestSanction = 30 * time.Second
-	longestSanction  = 366 * 24 * time.Hour
+	minSanction = 30 * time.Second
+	maxSanction = 366 * 24 * time.Hour
 )
 
 func restrict(tx *entity.Tx, req *pb.RestrictMemberRequest) (*pb.RestrictMemberResponse, error) {
@@ -24,9 +24,9 @@ func restrict(tx *entity.Tx, req *pb.RestrictMemberRequest) (*pb.RestrictMemberR
 	denies, err := conversation.ValidRights(req.Denies)
 	switch {
 	case them == nil:
-		return nil, nobody(tx)
+		return nil, errNoSuchMember(tx)
 	case !conversation.Outranks(tx, me, them):
-		return nil, notOver(me, them, "restrict")
+		return nil, errOutranked(me, them, "restrict")
 	case err != nil:
 		return nil, err
 	}
@@ -48,21 +48,21 @@ func restrict(tx *entity.Tx, req *pb.RestrictMemberRequest) (*pb.RestrictMemberR
 	conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_RESTRICTED, UserId: them.UserId, Denies: now.GetDenies(), Until: now.GetUntil()})
 	conversation.EditMember(tx, them.UserId, func(m *pb.Member) { m.Restriction = now })
 	conversation.NotifyRightsChanged(tx, them)
-	timeSanctions(tx, banKey(tx, them.UserId))
+	scheduleSanctionEnd(tx, banKey(tx, them.UserId))
 	reviewInviters(tx)
 	return &pb.RestrictMemberResponse{}, nil
 }
 
 // endOfSanction returns when a sanction ends for which a client has named a time; 0: never.
 func endOfSanction(tx *entity.Tx, until int64) int64 {
-	if until < tx.Now().Add(shortestSanction).UnixMilli() || until > tx.Now().Add(longestSanction).UnixMilli() {
+	if until < tx.Now().Add(minSanction).UnixMilli() || until > tx.Now().Add(maxSanction).UnixMilli() {
 		return 0
 	}
 	return until
 }
 
-// timeSanctions sets the timer of a person to the end of their first sanction, or cancels it.
-func timeSanctions(tx *entity.Tx, key pb.BanKey) {
+// scheduleSanctionEnd sets the timer of a person to the end of their first sanction, or cancels it.
+func scheduleSanctionEnd(tx *entity.Tx, key pb.BanKey) {
 	ban, _ := conversation.Bans.Get(tx, key)
 	m, _ := conversation.Members.Get(tx, pb.MemberKey(key))
 	first := ban.GetUntil()
@@ -89,7 +89,7 @@ func sanctionEnds(tx *entity.Tx, req *pb.SanctionEndsRequest) (*pb.SanctionEndsR
 		conversation.EditMember(tx, m.UserId, func(m *pb.Member) { m.Restriction = nil })
 		conversation.NotifyRightsChanged(tx, m)
 	}
-	timeSanctions(tx, key)
+	scheduleSanctionEnd(tx, key)
 	return &pb.SanctionEndsResponse{}, nil
 }
 

@@ -168,7 +168,7 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 	case err != nil:
 		return nil, err
 	case me.Role != pb.Role_OWNER && !conversation.Outranks(tx, me, them) && !resigns:
-		return nil, notOver(me, them, "change the roles of")
+		return nil, errOutranked(me, them, "change the roles of")
 	case len(req.Give)+len(req.Take) > maxRoles:
 		return nil, entity.Errorf(entity.TooLarge, "at most %d roles can be given and taken at a time", maxRoles)
 	}
@@ -181,10 +181,10 @@ func assignRoles(tx *entity.Tx, req *pb.AssignRolesRequest) (*pb.AssignRolesResp
 		return &pb.AssignRolesResponse{}, nil
 	case raised && !conversation.SeesMembers(tx, them):
 		return nil, entity.Errorf(entity.Denied, "what a subscriber did would show them: make them an admin before you allow them more")
-	case raised && them.Number != me.Number && !mayRaise(tx, them):
+	case raised && them.Number != me.Number && !mayPromote(tx, them):
 		return nil, entity.Errorf(entity.Denied, "this person cannot be given a role")
 	}
-	if err := enlist(tx, info, now); err != nil {
+	if err := updateModerators(tx, info, now); err != nil {
 		return nil, err
 	}
 	conversation.Info.Put(tx, info)
@@ -223,8 +223,8 @@ func assign(tx *entity.Tx, info *pb.Conversation, me, them *pb.Member, req *pb.A
 	return changed, raised, nil
 }
 
-// enlist adds a member to the moderators, if they are one now. It drops those who are none any more.
-func enlist(tx *entity.Tx, info *pb.Conversation, m *pb.Member) error {
+// updateModerators adds a member to the moderators, if they are one now. It drops those who are none any more.
+func updateModerators(tx *entity.Tx, info *pb.Conversation, m *pb.Member) error {
 	if !hasModeratingRole(info, m) || slices.Contains(info.Moderators, m.Number) {
 		return nil
 	}
@@ -253,8 +253,8 @@ func existing(info *pb.Conversation, ids []uint32) (rest []uint32) {
 	return rest
 }
 
-// notOver is the error for somebody who does not outrank another. act completes "only the owner can … an admin".
-func notOver(me, them *pb.Member, act string) error {
+// errOutranked is the error for somebody who does not outrank another. act completes "only the owner can … an admin".
+func errOutranked(me, them *pb.Member, act string) error {
 	switch {
 	case me.Number == them.Number:
 		return entity.Errorf(entity.Denied, "you cannot do this to yourself")

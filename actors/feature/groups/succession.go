@@ -10,11 +10,11 @@ import (
 	"kith/actors/pb"
 )
 
-// heirsLooked is the number of current and former members among whom an heir is looked for, and then that of current ones.
-const heirsLooked = 500
+// maxSuccessorsScanned is the number of current and former members among whom an heir is looked for, and then that of current ones.
+const maxSuccessorsScanned = 500
 
-// heirsAsked is the number of possible heirs who are asked whether they have blocked the owner.
-const heirsAsked = 20
+// maxSuccessorsAsked is the number of possible heirs who are asked whether they have blocked the owner.
+const maxSuccessorsAsked = 20
 
 // forgotten lets an erased person leave. If they were the owner and there is no heir, the conversation
 // is dissolved.
@@ -28,7 +28,7 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		return nil
 	}
 	reviewInvitations(tx, erased)
-	goesOn := bequeath(tx, erased)
+	goesOn := transferOwnership(tx, erased)
 	if (!goesOn || info.Members == 1) && info.Type == pb.Conversation_CHANNEL && conversation.EraseMessages.Of(tx) {
 		// Posts may have no author, and nobody is left who could revoke them.
 		conversation.ClearAdminLog(tx)
@@ -38,46 +38,46 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		disband(tx)
 		return nil
 	}
-	tx.EmitLast(farewell(tx, &pb.MemberLeft{UserId: erased.UserId}), req.User)
+	tx.EmitLast(exitEvent(tx, &pb.MemberLeft{UserId: erased.UserId}), req.User)
 	return nil
 }
 
-// bequeath appoints the next owner if the member who leaves is the owner. It returns false if members
+// transferOwnership appoints the next owner if the member who leaves is the owner. It returns false if members
 // would be left without one.
-func bequeath(tx *entity.Tx, leaving *pb.Member) bool {
+func transferOwnership(tx *entity.Tx, leaving *pb.Member) bool {
 	if leaving.Role != pb.Role_OWNER || conversation.Of(tx).Members == 1 {
 		return true
 	}
-	heir := heirOf(tx, leaving)
-	if heir == "" {
+	successor := successorOf(tx, leaving)
+	if successor == "" {
 		return false
 	}
-	appoint(tx, heir, pb.Role_OWNER)
+	appoint(tx, successor, pb.Role_OWNER)
 	if conversation.HidesMembers(tx) {
 		tx.Emit(&pb.AdminsChanged{})
 	}
 	return true
 }
 
-// heirOf returns the next owner, or "". Somebody who was only added is the last choice, and none at all
+// successorOf returns the next owner, or "". Somebody who was only added is the last choice, and none at all
 // where strangers would see them. Nobody inherits who has blocked the owner, nor, unless they are an admin,
 // who has blocked the person that added them.
-func heirOf(tx *entity.Tx, owner *pb.Member) string {
+func successorOf(tx *entity.Tx, owner *pb.Member) string {
 	var active, silent []string
-	for user := range heirs(tx) {
+	for user := range successors(tx) {
 		switch {
 		case user == owner.UserId || entity.IsAssistant(user) || slices.Contains(active, user):
 		case conversation.IsActiveMember(tx, user):
 			active = append(active, user)
-		case !showsRoles(tx) && len(silent) < heirsAsked && !slices.Contains(silent, user):
+		case !showsRoles(tx) && len(silent) < maxSuccessorsAsked && !slices.Contains(silent, user):
 			silent = append(silent, user)
 		}
-		if len(active) == heirsAsked {
+		if len(active) == maxSuccessorsAsked {
 			break
 		}
 	}
 	asked := append(active, silent...)
-	asked = asked[:min(len(asked), heirsAsked)]
+	asked = asked[:min(len(asked), maxSuccessorsAsked)]
 	unwilling := conversation.Blockers(tx, asked, owner.UserId, true)
 	for _, user := range asked {
 		if !slices.Contains(unwilling, user) {
@@ -87,9 +87,9 @@ func heirOf(tx *entity.Tx, owner *pb.Member) string {
 	return ""
 }
 
-// heirs yields the admins, beginning with the one who has been there for the longest time. In a group, the
+// successors yields the admins, beginning with the one who has been there for the longest time. In a group, the
 // first members who are still there follow, and then some others.
-func heirs(tx *entity.Tx) iter.Seq[string] {
+func successors(tx *entity.Tx) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		var admins []*pb.Member
 		for key := range conversation.Admins.Scan(tx, nil) {
@@ -110,8 +110,8 @@ func heirs(tx *entity.Tx) iter.Seq[string] {
 			if _, here := conversation.Member(tx, row.UserId); here && !yield(row.UserId) {
 				return
 			}
-			if looked++; looked == heirsLooked {
-				others, _ := conversation.MembersAfter(tx, 0, heirsLooked)
+			if looked++; looked == maxSuccessorsScanned {
+				others, _ := conversation.MembersAfter(tx, 0, maxSuccessorsScanned)
 				slices.Values(others)(yield)
 				return
 			}

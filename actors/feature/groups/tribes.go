@@ -14,7 +14,7 @@ func takeOut(tx *entity.Tx, req *pb.TakeOutRequest) (*pb.TakeOutResponse, error)
 		return &pb.TakeOutResponse{}, nil
 	}
 	if m, here := conversation.Member(tx, row.UserId); here {
-		showOut(tx, m)
+		removeAsIfLeft(tx, m)
 	}
 	if req.Expelled {
 		conversation.MarkExpelled(tx, row.UserId)
@@ -22,9 +22,9 @@ func takeOut(tx *entity.Tx, req *pb.TakeOutRequest) (*pb.TakeOutResponse, error)
 	return &pb.TakeOutResponse{}, nil
 }
 
-func showOut(tx *entity.Tx, m *pb.Member) {
-	if bequeath(tx, m) {
-		conversation.RemoveMember(tx, farewell(tx, &pb.MemberLeft{UserId: m.UserId}), m.UserId)
+func removeAsIfLeft(tx *entity.Tx, m *pb.Member) {
+	if transferOwnership(tx, m) {
+		conversation.RemoveMember(tx, exitEvent(tx, &pb.MemberLeft{UserId: m.UserId}), m.UserId)
 	} else {
 		disband(tx)
 	}
@@ -45,8 +45,8 @@ func outsideTribe(v entity.Viewer) bool {
 	return conversation.Of(v).Under != 0 && conversation.ParentTribeStatus(v, v.Caller().User).GetRole() == pb.Role_ROLE_UNSPECIFIED
 }
 
-// opener returns the member number of whoever has opened a way in, for the records of a tribe; 0: nobody.
-func opener(tx *entity.Tx, w way) uint32 {
+// admittedBy returns the member number of whoever has opened a way in, for the records of a tribe; 0: nobody.
+func admittedBy(tx *entity.Tx, w joinMethod) uint32 {
 	switch w.how {
 	case pb.Admission_INVITATION:
 		return inviters(tx)[0]

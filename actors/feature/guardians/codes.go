@@ -11,8 +11,8 @@ import (
 	"kith/actors/user"
 )
 
-// codeLife is how long a code is valid. Three days: the guardian may be travelling.
-const codeLife = 3 * 24 * time.Hour
+// codeTTL is how long a code is valid. Three days: the guardian may be travelling.
+const codeTTL = 3 * 24 * time.Hour
 
 var (
 	codes   = entity.OneRow[pb.GuardianCode]()    // Of a code: it leads to the minor.
@@ -33,9 +33,9 @@ func invite(tx *entity.Tx, req *pb.InviteGuardianRequest) (*pb.InviteGuardianRes
 	me, expires := tx.Caller(), validUntil(tx)
 	renews := req.Renew || expires == 0
 	if renews {
-		expires = max(tx.Now().Add(codeLife).UnixMilli(), expires+1)
+		expires = max(tx.Now().Add(codeTTL).UnixMilli(), expires+1)
 	}
-	code := spell(binary.BigEndian.Uint64(tx.KeyedHash("guardian code", me.User, strconv.FormatInt(expires, 10))))
+	code := formatCode(binary.BigEndian.Uint64(tx.KeyedHash("guardian code", me.User, strconv.FormatInt(expires, 10))))
 	if renews {
 		ownCode.Put(tx, &pb.OwnGuardianCode{ExpiresAt: expires})
 		user.AddDataLocation(tx, entity.Name(me.Tenant, code))
@@ -48,7 +48,7 @@ func invite(tx *entity.Tx, req *pb.InviteGuardianRequest) (*pb.InviteGuardianRes
 // from a clock that was ahead.
 func validUntil(v entity.Viewer) int64 {
 	row, _ := ownCode.Get(v)
-	if left := time.UnixMilli(row.GetExpiresAt()).Sub(v.Now()); left <= 0 || left > codeLife+time.Hour {
+	if left := time.UnixMilli(row.GetExpiresAt()).Sub(v.Now()); left <= 0 || left > codeTTL+time.Hour {
 		return 0
 	}
 	return row.ExpiresAt
@@ -69,9 +69,9 @@ func endCode[E entity.Message](tx *entity.Tx, _ E) error {
 	return nil
 }
 
-// spell writes a number in characters that nobody confuses. Hyphens also keep codes apart from
+// formatCode writes a number in characters that nobody confuses. Hyphens also keep codes apart from
 // usernames. There are 26 million million codes, and few are valid at a time.
-func spell(n uint64) string {
+func formatCode(n uint64) string {
 	const alphabet = "23456789abcdefghjkmnpqrstuvwxyz"
 	var code []byte
 	for i := range 9 {

@@ -38,22 +38,22 @@ var Feature = entity.Feature{Name: "live", Parts: []entity.Part{
 	entity.Query(own),
 	entity.After(withdrawn),
 	entity.After(signedOut),
-	entity.After(recallsAll[*pb.UserRestricted]),
+	entity.After(endOwnShares[*pb.UserRestricted]),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{"seconds": {"60", "900"}, "near_m": {"0", "500"}},
 }}
 
 var (
-	offered = entity.NewBool("live_locations", true, entity.Setting[bool]{
+	enabled = entity.NewBool("live_locations", true, entity.Setting[bool]{
 		About: "lets people show the members of a conversation where they are, for a time that they choose."})
-	longest = entity.NewDuration("live_longest", 24*time.Hour, entity.Setting[time.Duration]{Min: 15 * time.Minute, Max: 24 * time.Hour,
+	maxDuration = entity.NewDuration("live_longest", 24*time.Hour, entity.Setting[time.Duration]{Min: 15 * time.Minute, Max: 24 * time.Hour,
 		About: "bounds how long a live location lasts. 24 h: what somebody has forgotten must end by itself."})
 
-	purpose = entity.NewPurpose("live_location", 1, "to show the members of a conversation where you are, for as long as you choose", offered)
+	purpose = entity.NewPurpose("live_location", 1, "to show the members of a conversation where you are, for as long as you choose", enabled)
 )
 
 const (
-	shortest = time.Minute
+	minDuration = time.Minute
 	// maxMembers bounds a group in which a live location begins. The sender's rules are read for each of them at each Move.
 	maxMembers = 200
 	// maxShares bounds the live locations in one conversation. A Move is compared with each of them.
@@ -75,15 +75,15 @@ func start(tx *entity.Tx, req *pb.StartLiveRequest) (*pb.StartLiveResponse, erro
 	if err != nil {
 		return nil, err
 	}
-	lasts, most := time.Duration(req.Seconds)*time.Second, longest.Of(tx)
+	lasts, most := time.Duration(req.Seconds)*time.Second, maxDuration.Of(tx)
 	switch info := conversation.Of(tx); {
-	case !offered.Of(tx):
+	case !enabled.Of(tx):
 		return nil, entity.Errorf(entity.Unsupported, "live locations are not offered here")
 	case conversation.HidesMembers(tx):
 		return nil, entity.Errorf(entity.Denied, "a live location is only for direct conversations and groups")
 	case info.Large || info.Members > maxMembers:
 		return nil, entity.Errorf(entity.TooLarge, "this group has too many members for a live location")
-	case lasts < shortest || lasts > most:
+	case lasts < minDuration || lasts > most:
 		return nil, entity.Errorf(entity.Invalid, "a live location lasts from a minute to %s", conversation.FormatDuration(most))
 	}
 	may, err := entity.Ask[*pb.MayStartLiveResponse](tx, &pb.MayStartLiveRequest{ConversationId: tx.Self().ID})
@@ -113,7 +113,7 @@ func stop(tx *entity.Tx, req *pb.StopLiveRequest) (*pb.StopLiveResponse, error) 
 
 func endTold(tx *entity.Tx, req *pb.EndLiveRequest) (*pb.EndLiveResponse, error) {
 	for key, row := range shares.Scan(tx, pb.LiveShareBySeq(req.Seq)) {
-		if s := (share{key, row}); req.IfOver && !s.over(tx) {
+		if s := (share{key, row}); req.IfOver && !s.isExpired(tx) {
 			s.setTimer(tx)
 		} else {
 			s.end(tx)
@@ -129,11 +129,11 @@ func all(v entity.Viewer) (found []share) {
 	return found
 }
 
-// over does not wait for the timer, which may be late. A row that would last longer than any may was written by a
+// isExpired does not wait for the timer, which may be late. A row that would last longer than any may was written by a
 // clock that was ahead, or under another policy.
-func (s share) over(v entity.Viewer) bool {
+func (s share) isExpired(v entity.Viewer) bool {
 	left := time.UnixMilli(s.row.Until).Sub(v.Now())
-	return left <= 0 || left > longest.Of(v)+clockSlack
+	return left <= 0 || left > maxDuration.Of(v)+clockSlack
 }
 
 func (s share) setTimer(tx *entity.Tx) {

@@ -23,7 +23,7 @@ func mayStart(v *entity.View, req *pb.MayStartLiveRequest) (*pb.MayStartLiveResp
 		return nil, entity.Errorf(entity.TooLarge, "you can share a live location in at most %d conversations at a time", maxOwn)
 	}
 	device := v.Caller().Device
-	return &pb.MayStartLiveResponse{Source: &pb.LiveSource{Device: device, DeadThrough: deadThrough(v, device)}}, nil
+	return &pb.MayStartLiveResponse{Source: &pb.LiveSource{Device: device, DeadThrough: revokedThrough(v, device)}}, nil
 }
 
 // full reports whether the user has no room for a live location in a conversation.
@@ -37,15 +37,15 @@ func full(v entity.Viewer, conversation uint64) bool {
 	return others >= maxOwn
 }
 
-func deadThrough(v entity.Viewer, device string) int64 {
+func revokedThrough(v entity.Viewer, device string) int64 {
 	dead, _ := user.SignedOut.Get(v)
 	return user.RevokedThrough(dead, device)
 }
 
-// lasts reports whether nothing has happened to the user that ends a live location.
-func lasts(v entity.Viewer, from *pb.LiveSource) bool {
-	return offered.Of(v) && user.Consented(v, purpose) && len(user.Requirements(v)) == 0 && !user.IsErased(v) &&
-		deadThrough(v, from.GetDevice()) == from.GetDeadThrough()
+// isSourceValid reports whether nothing has happened to the user that ends a live location.
+func isSourceValid(v entity.Viewer, from *pb.LiveSource) bool {
+	return enabled.Of(v) && user.Consented(v, purpose) && len(user.Requirements(v)) == 0 && !user.IsErased(v) &&
+		revokedThrough(v, from.GetDevice()) == from.GetDeadThrough()
 }
 
 // note checks again what mayStart has: until now, nothing that happened to the user could find this live location.
@@ -56,8 +56,8 @@ func note(tx *entity.Tx, req *pb.NoteLiveRequest) (*pb.NoteLiveResponse, error) 
 		owned.Delete(tx, key)
 		tx.Emit(&pb.OwnLiveChanged{})
 	case req.Until == 0:
-	case !lasts(tx, req.Source) || full(tx, req.ConversationId):
-		recall(tx, key, req.Seq)
+	case !isSourceValid(tx, req.Source) || full(tx, req.ConversationId):
+		endOwnShare(tx, key, req.Seq)
 	default:
 		owned.Put(tx, key, &pb.OwnLiveShare{Seq: req.Seq, Until: req.Until, Device: req.Source.GetDevice()})
 		tx.Emit(&pb.OwnLiveChanged{})
@@ -67,7 +67,7 @@ func note(tx *entity.Tx, req *pb.NoteLiveRequest) (*pb.NoteLiveResponse, error) 
 
 // viewers runs on the sender. They have chosen the conversation, so its members count as acquainted.
 func viewers(v *entity.View, req *pb.LiveViewersRequest) (*pb.LiveViewersResponse, error) {
-	resp := &pb.LiveViewersResponse{Lasts: lasts(v, req.Source)}
+	resp := &pb.LiveViewersResponse{Lasts: isSourceValid(v, req.Source)}
 	if !resp.Lasts {
 		return resp, nil
 	}
@@ -85,10 +85,10 @@ func own(v *entity.View, _ *pb.OwnLiveRequest) (*pb.OwnLiveResponse, error) {
 		return nil, err
 	}
 	resp := &pb.OwnLiveResponse{}
-	if !offered.Of(v) {
+	if !enabled.Of(v) {
 		return resp, nil
 	}
-	resp.MostSeconds = uint32(longest.Of(v) / time.Second)
+	resp.MostSeconds = uint32(maxDuration.Of(v) / time.Second)
 	for key, row := range owned.Scan(v, nil) {
 		if row.Until > v.Now().UnixMilli() {
 			resp.Live = append(resp.Live, &pb.OwnLiveResponse_Item{ConversationId: key.Conversation, Seq: row.Seq, Until: row.Until, Here: row.Device == v.Caller().Device})
@@ -97,14 +97,14 @@ func own(v *entity.View, _ *pb.OwnLiveRequest) (*pb.OwnLiveResponse, error) {
 	return resp, nil
 }
 
-// recall ends a live location of the user. The conversation answers with a Note.
-func recall(tx *entity.Tx, key pb.OwnLiveShareKey, seq uint64) {
+// endOwnShare ends a live location of the user. The conversation answers with a Note.
+func endOwnShare(tx *entity.Tx, key pb.OwnLiveShareKey, seq uint64) {
 	tx.Tell(entity.Conversation(tx.Self().Tenant, key.Conversation), &pb.EndLiveRequest{Seq: seq})
 }
 
-func recallsAll[E entity.Message](tx *entity.Tx, _ E) error {
+func endOwnShares[E entity.Message](tx *entity.Tx, _ E) error {
 	for key, row := range owned.Scan(tx, nil) {
-		recall(tx, key, row.Seq)
+		endOwnShare(tx, key, row.Seq)
 	}
 	return nil
 }
@@ -113,14 +113,14 @@ func withdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
 	if said.Purpose != purpose.Name {
 		return nil
 	}
-	return recallsAll(tx, said)
+	return endOwnShares(tx, said)
 }
 
 // signedOut ends what a device can no longer keep true. It may have been a thief's.
 func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	for key, row := range owned.Scan(tx, nil) {
 		if row.Device == out.DeviceId || out.DeviceId == "" && row.Device != out.KeptDeviceId {
-			recall(tx, key, row.Seq)
+			endOwnShare(tx, key, row.Seq)
 		}
 	}
 	return nil

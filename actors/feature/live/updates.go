@@ -19,9 +19,9 @@ const (
 )
 
 const (
-	// storeEvery is how often a point is stored for those who open the conversation later. While somebody waits for
+	// storeInterval is how often a point is stored for those who open the conversation later. While somebody waits for
 	// another to come near, each one is: they are compared.
-	storeEvery = time.Minute
+	storeInterval = time.Minute
 	// staleAfter is the age from which a point is not compared. A device that works sends one each minute.
 	staleAfter = 3 * time.Minute
 	// An approach is over when two people have been apart for apartFor. Apart is a quarter further than was asked for,
@@ -45,24 +45,24 @@ func move(tx *entity.Tx, req *pb.MoveLiveRequest) (*pb.MoveLiveResponse, error) 
 	key := pb.LiveShareKey{Seq: req.Seq, Member: me.Number}
 	old, ok := shares.Get(tx, key)
 	switch {
-	case !ok || share{key, old}.over(tx):
-		return nil, ended()
+	case !ok || share{key, old}.isExpired(tx):
+		return nil, errEnded()
 	case old.Source.GetDevice() != tx.Caller().Device:
 		return nil, entity.Errorf(entity.Denied, "another of your devices says where you are")
 	}
 	mine := share{key, old.CloneVT()}
 	mine.row.Point, mine.row.At, mine.row.NearM = point, tx.Now().UnixMilli(), req.NearM
-	others := compared(tx, mine)
-	questions := []*pb.LiveViewersRequest{mine.question(tx, witnesses(tx, mine)...)}
+	others := proximityCandidates(tx, mine)
+	questions := []*pb.LiveViewersRequest{mine.viewersRequest(tx, recipients(tx, mine)...)}
 	for _, other := range others {
-		questions = append(questions, other.question(tx, me.UserId))
+		questions = append(questions, other.viewersRequest(tx, me.UserId))
 	}
 	answers := entity.AskAll[*pb.LiveViewersResponse](tx, questions)
 	if answers[0].Err != nil {
 		return nil, answers[0].Err
 	}
 	if !answers[0].Reply.Lasts {
-		return nil, ended()
+		return nil, errEnded()
 	}
 	audience, watched := answers[0].Reply.Users, false
 	tx.SignalTo(audience, &pb.LiveMoved{Seq: req.Seq, Point: point})
@@ -70,10 +70,10 @@ func move(tx *entity.Tx, req *pb.MoveLiveRequest) (*pb.MoveLiveResponse, error) 
 		// An alert says where the other one is. So does the time that it takes to store it.
 		if they := other.sender(tx); len(answers[1+i].Reply.GetUsers()) > 0 && slices.Contains(audience, they) {
 			watched = true
-			compare(tx, mine, other, []uint64{tx.Caller().Number, they})
+			checkProximity(tx, mine, other, []uint64{tx.Caller().Number, they})
 		}
 	}
-	if watched || req.NearM != old.NearM || !within(tx, old.At, storeEvery) {
+	if watched || req.NearM != old.NearM || !within(tx, old.At, storeInterval) {
 		shares.Put(tx, key, mine.row)
 	}
 	return &pb.MoveLiveResponse{}, nil
@@ -84,7 +84,7 @@ func move(tx *entity.Tx, req *pb.MoveLiveRequest) (*pb.MoveLiveResponse, error) 
 func validate(req *pb.MoveLiveRequest) (*pb.LivePoint, error) {
 	p := req.Point
 	switch {
-	case p == nil || !onEarth(p).Valid():
+	case p == nil || !toPoint(p).Valid():
 		return nil, entity.Errorf(entity.Invalid, "a location has a latitude from -90 to 90 and a longitude from -180 to 180")
 	case p.AccuracyM > maxAccuracyMetres || p.Heading > maxHeading:
 		return nil, entity.Errorf(entity.Invalid, "accuracy_m is at most %d, and heading at most %d", maxAccuracyMetres, maxHeading)
@@ -94,9 +94,9 @@ func validate(req *pb.MoveLiveRequest) (*pb.LivePoint, error) {
 	return &pb.LivePoint{Latitude: p.Latitude, Longitude: p.Longitude, AccuracyM: p.AccuracyM, Heading: p.Heading}, nil
 }
 
-func onEarth(p *pb.LivePoint) geo.Point { return geo.Point{Lat: p.Latitude, Lng: p.Longitude} }
+func toPoint(p *pb.LivePoint) geo.Point { return geo.Point{Lat: p.Latitude, Lng: p.Longitude} }
 
-func ended() error { return entity.Errorf(entity.NotFound, "this live location has ended") }
+func errEnded() error { return entity.Errorf(entity.NotFound, "this live location has ended") }
 
 // within reports whether a time in Unix milliseconds was less than a span ago. One in the future is from a wrong clock.
 func within(v entity.Viewer, at int64, span time.Duration) bool {
@@ -104,29 +104,29 @@ func within(v entity.Viewer, at int64, span time.Duration) bool {
 	return age >= 0 && age < span
 }
 
-// witnessed reports whether somebody was a member when a live location began, and has been since. The sender has not
+// isRecipient reports whether somebody was a member when a live location began, and has been since. The sender has not
 // chosen to show it to whoever comes later, also if these may read the message.
-func (s share) witnessed(m *pb.Member) bool { return m.GetSince() < s.Seq }
+func (s share) isRecipient(m *pb.Member) bool { return m.GetSince() < s.Seq }
 
-func witnesses(v entity.Viewer, s share) (users []string) {
+func recipients(v entity.Viewer, s share) (users []string) {
 	for key := range conversation.CurrentMembers.Scan(v, nil) {
-		if m, _ := conversation.Members.Get(v, pb.MemberKey(key)); s.witnessed(m) {
+		if m, _ := conversation.Members.Get(v, pb.MemberKey(key)); s.isRecipient(m) {
 			users = append(users, m.UserId)
 		}
 	}
 	return users
 }
 
-// compared returns the live locations that may cause an alert with the caller's.
-func compared(tx *entity.Tx, mine share) []share {
+// proximityCandidates returns the live locations that may cause an alert with the caller's.
+func proximityCandidates(tx *entity.Tx, mine share) []share {
 	me, _ := conversation.Member(tx, tx.Caller().User)
 	return slices.DeleteFunc(all(tx), func(s share) bool {
-		return s.Seq == mine.Seq || s.row.NearM+mine.row.NearM == 0 || s.over(tx) || !within(tx, s.row.At, staleAfter) || !s.witnessed(me)
+		return s.Seq == mine.Seq || s.row.NearM+mine.row.NearM == 0 || s.isExpired(tx) || !within(tx, s.row.At, staleAfter) || !s.isRecipient(me)
 	})
 }
 
-// question returns what the sender's entity is asked about some people.
-func (s share) question(v entity.Viewer, among ...string) *pb.LiveViewersRequest {
+// viewersRequest returns what the sender's entity is asked about some people.
+func (s share) viewersRequest(v entity.Viewer, among ...string) *pb.LiveViewersRequest {
 	return &pb.LiveViewersRequest{UserId: conversation.Name(v, s.Member), Source: s.row.Source, Among: among}
 }
 
@@ -134,13 +134,13 @@ func (s share) sender(v entity.Viewer) uint64 {
 	return entity.UserNumber(v.Self().Tenant, conversation.Name(v, s.Member))
 }
 
-// compare tells both if an approach begins for either of them. The caller stores mine.
-func compare(tx *entity.Tx, mine, other share, both []uint64) {
-	metres := geo.DistanceMetres(onEarth(mine.row.Point), onEarth(other.row.Point))
-	begins := approach(tx, mine.row, other.Seq, metres)
+// checkProximity tells both if an approach begins for either of them. The caller stores mine.
+func checkProximity(tx *entity.Tx, mine, other share, both []uint64) {
+	metres := geo.DistanceMetres(toPoint(mine.row.Point), toPoint(other.row.Point))
+	begins := updateProximity(tx, mine.row, other.Seq, metres)
 	if other.row.NearM > 0 {
 		theirs := other.row.CloneVT()
-		begins = approach(tx, theirs, mine.Seq, metres) || begins
+		begins = updateProximity(tx, theirs, mine.Seq, metres) || begins
 		shares.Put(tx, other.LiveShareKey, theirs)
 	}
 	if begins {
@@ -148,14 +148,14 @@ func compare(tx *entity.Tx, mine, other share, both []uint64) {
 	}
 }
 
-// approach notes in a row how far another live location is away, and reports whether an approach begins.
+// updateProximity notes in a row how far another live location is away, and reports whether an approach begins.
 // An approach outlives a change of near_m, with which one of the two could otherwise alert the other at each Move.
-func approach(tx *entity.Tx, row *pb.LiveShare, other uint64, metres float64) (begins bool) {
+func updateProximity(tx *entity.Tx, row *pb.LiveShare, other uint64, metres float64) (begins bool) {
 	near := float64(row.NearM)
 	i := slices.IndexFunc(row.Approaches, func(a *pb.LiveShare_Approach) bool { return a.Seq == other })
 	switch {
 	case near > 0 && metres <= near && (i < 0 || apart(float64(row.Approaches[i].Metres), near)):
-		row.Approaches = slices.DeleteFunc(row.Approaches, func(a *pb.LiveShare_Approach) bool { return a.Seq == other || !goesOn(tx, a.Seq) })
+		row.Approaches = slices.DeleteFunc(row.Approaches, func(a *pb.LiveShare_Approach) bool { return a.Seq == other || !isActive(tx, a.Seq) })
 		row.Approaches = append(row.Approaches, &pb.LiveShare_Approach{Seq: other, At: tx.Now().UnixMilli(), Metres: uint32(metres)})
 		return true
 	case i < 0:
@@ -169,7 +169,7 @@ func approach(tx *entity.Tx, row *pb.LiveShare, other uint64, metres float64) (b
 
 func apart(metres, near float64) bool { return metres > near+max(near/4, marginMetres) }
 
-func goesOn(v entity.Viewer, seq uint64) bool {
+func isActive(v entity.Viewer, seq uint64) bool {
 	return shares.Any(v, pb.LiveShareBySeq(seq))
 }
 
@@ -182,36 +182,36 @@ func now(v *entity.View, _ *pb.LiveNowRequest) (*pb.LiveNowResponse, error) {
 	}
 	resp, reach := &pb.LiveNowResponse{}, v.ReadScope(v.Caller())
 	for _, s := range all(v) {
-		if s.over(v) || !reach.Allows(s.Seq) && s.Member != me.Number { // They may have deleted their message for themselves.
+		if s.isExpired(v) || !reach.Allows(s.Seq) && s.Member != me.Number { // They may have deleted their message for themselves.
 			continue
 		}
-		question := s.question(v, me.UserId)
+		question := s.viewersRequest(v, me.UserId)
 		said, _ := entity.Ask[*pb.LiveViewersResponse](v, question) // Without an answer nothing is shown.
 		if !said.GetLasts() {
 			continue
 		}
 		item := &pb.LiveItem{Seq: s.Seq, UserId: question.UserId, Until: s.row.Until}
-		if len(said.Users) > 0 && s.witnessed(me) {
+		if len(said.Users) > 0 && s.isRecipient(me) {
 			item.Point, item.At = s.row.Point, s.row.At
 		}
 		if s.Member == me.Number {
-			item.NearM, item.Unseen = s.row.NearM, s.unseen(v, me)
+			item.NearM, item.Unseen = s.row.NearM, s.hiddenFromAll(v, me)
 		}
 		resp.Live = append(resp.Live, item)
 	}
 	return resp, nil
 }
 
-// unseen reports whether the sender's own rules leave out all the others. The other person of a direct conversation
+// hiddenFromAll reports whether the sender's own rules leave out all the others. The other person of a direct conversation
 // counts also if they are not present: that would show that they have blocked the sender.
-func (s share) unseen(v *entity.View, sender *pb.Member) bool {
-	others := slices.DeleteFunc(witnesses(v, s), func(id string) bool { return id == sender.UserId })
+func (s share) hiddenFromAll(v *entity.View, sender *pb.Member) bool {
+	others := slices.DeleteFunc(recipients(v, s), func(id string) bool { return id == sender.UserId })
 	if peer := conversation.Peer(v, sender); peer != nil {
 		others = []string{peer.UserId}
 	}
 	if len(others) == 0 {
 		return false
 	}
-	said, _ := entity.Ask[*pb.LiveViewersResponse](v, s.question(v, others...))
+	said, _ := entity.Ask[*pb.LiveViewersResponse](v, s.viewersRequest(v, others...))
 	return said.GetLasts() && len(said.Users) == 0
 }

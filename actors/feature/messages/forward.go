@@ -40,12 +40,12 @@ const (
 	// maxForwardFiles bounds their files. Each can cost two tells.
 	maxForwardFiles = 300
 
-	// backAtOnce is the number of copies after which a Step looks for no more to revoke. With maxCopies
+	// revokeCopiesBatch is the number of copies after which a Step looks for no more to revoke. With maxCopies
 	// more, and one to continue, this needs 900 tells at most, which every policy allows.
-	backAtOnce = 800
+	revokeCopiesBatch = 800
 
-	// lookedAtOnce is the number of rows with copies that one Step looks at.
-	lookedAtOnce = 200
+	// scanBatch is the number of rows with copies that one Step looks at.
+	scanBatch = 200
 )
 
 var (
@@ -58,14 +58,14 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 	if _, err := conversation.RequireTimedSender(tx, req.AutoDeleteSeconds); err != nil {
 		return nil, err
 	}
-	lent, err := borrow(tx, &pb.LendRequest{ConversationId: req.ConversationId, Seqs: req.Seqs})
+	lent, err := fetchOriginals(tx, &pb.LendRequest{ConversationId: req.ConversationId, Seqs: req.Seqs})
 	if err != nil {
 		return nil, err
 	}
 	if ok, err := user.SpendQuota(tx, "forwards", user.DailyQuota(maxForwarded.Of(tx)), len(lent.Messages)); !ok {
 		return nil, cmp.Or[error](err, entity.Errorf(entity.TooLarge, "you have forwarded many messages today; try again tomorrow"))
 	}
-	resp, named := &pb.ForwardResponse{}, nameable(tx, lent.Messages)
+	resp, named := &pb.ForwardResponse{}, attributableAuthors(tx, lent.Messages)
 	taken := map[uint64]*pb.ForwardTakenRequest{}
 	for _, m := range lent.Messages {
 		content, err := conversation.Copy(tx, m.Content)
@@ -83,21 +83,21 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 		taken[m.ConversationId], resp.Seqs = of, append(resp.Seqs, seq)
 	}
 	for _, id := range slices.Sorted(maps.Keys(taken)) {
-		pass(tx, id, taken[id])
+		tellConversation(tx, id, taken[id])
 	}
 	return resp, nil
 }
 
-// borrow gets the messages from their conversation, which may be this one.
-func borrow(tx *entity.Tx, req *pb.LendRequest) (*pb.LendResponse, error) {
+// fetchOriginals gets the messages from their conversation, which may be this one.
+func fetchOriginals(tx *entity.Tx, req *pb.LendRequest) (*pb.LendResponse, error) {
 	if req.ConversationId == tx.Self().ID {
 		return lend(tx, req)
 	}
 	return entity.Ask[*pb.LendResponse](tx, req)
 }
 
-// nameable returns those authors of the messages who let the caller name them.
-func nameable(tx *entity.Tx, messages []*pb.ForwardedMessage) (named []string) {
+// attributableAuthors returns those authors of the messages who let the caller name them.
+func attributableAuthors(tx *entity.Tx, messages []*pb.ForwardedMessage) (named []string) {
 	named = append(named, tx.Caller().User)
 	var each []*pb.MayNameRequest
 	for _, m := range messages {
@@ -204,8 +204,8 @@ func copiesKey(v entity.Viewer, seq uint64) pb.ForwardedCopiesKey {
 	return pb.ForwardedCopiesKey{Seq: seq, User: v.Caller().Number}
 }
 
-// pass sends a command to a conversation, which may be this one.
-func pass(tx *entity.Tx, conversationID uint64, req entity.Message) {
+// tellConversation sends a command to a conversation, which may be this one.
+func tellConversation(tx *entity.Tx, conversationID uint64, req entity.Message) {
 	if to := entity.Conversation(tx.Self().Tenant, conversationID); to != tx.Self() {
 		tx.Tell(to, req)
 	} else {
@@ -219,33 +219,33 @@ func pass(tx *entity.Tx, conversationID uint64, req entity.Message) {
 func forwardTaken(tx *entity.Tx, req *pb.ForwardTakenRequest) (*pb.ForwardTakenResponse, error) {
 	var refused []*pb.ForwardedCopy
 	for i, seq := range req.Seqs {
-		if row := copies.Edit(tx, copiesKey(tx, seq)); !lends(tx, seq) || len(row.Copies) >= maxCopies {
+		if row := copies.Edit(tx, copiesKey(tx, seq)); !mayHaveCopies(tx, seq) || len(row.Copies) >= maxCopies {
 			refused = append(refused, req.Copies[i])
 		} else {
 			row.Copies = append(row.Copies, req.Copies[i])
 			copies.Put(tx, copiesKey(tx, seq), row)
 		}
 	}
-	recall(tx, refused, false)
+	retractCopies(tx, refused, false)
 	return &pb.ForwardTakenResponse{}, nil
 }
 
-// recall has copies taken back, with as few tells as possible: those for one conversation go one at a time.
-func recall(tx *entity.Tx, all []*pb.ForwardedCopy, onlyName bool) {
+// retractCopies has copies taken back, with as few tells as possible: those for one conversation go one at a time.
+func retractCopies(tx *entity.Tx, all []*pb.ForwardedCopy, onlyName bool) {
 	in := map[uint64][]uint64{}
 	for _, made := range all {
 		in[made.ConversationId] = append(in[made.ConversationId], made.Seq)
 	}
 	for _, id := range slices.Sorted(maps.Keys(in)) {
 		for seqs := range slices.Chunk(in[id], conversation.RevokeBatch) {
-			pass(tx, id, &pb.TakeBackRequest{Seqs: seqs, OnlyName: onlyName})
+			tellConversation(tx, id, &pb.TakeBackRequest{Seqs: seqs, OnlyName: onlyName})
 		}
 	}
 }
 
-// lends reports whether a message may have copies, which is true until it is revoked or
+// mayHaveCopies reports whether a message may have copies, which is true until it is revoked or
 // expires.
-func lends(tx *entity.Tx, seq uint64) bool {
+func mayHaveCopies(tx *entity.Tx, seq uint64) bool {
 	if wasCleared(tx, seq) {
 		return false
 	}
@@ -279,7 +279,7 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 		copiedFrom.Delete(tx, key)
 	}
 	if !conversation.WasDeletedByAll(tx, gone.Seq) {
-		takeBackAll(tx, gone.Seq, gone.Seq)
+		revokeAllCopies(tx, gone.Seq, gone.Seq)
 	}
 	return nil
 }
@@ -287,7 +287,7 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 // narrowed takes back the copies of a post that is for fewer people now.
 func narrowed(tx *entity.Tx, changed *pb.PostChanged) error {
 	if conversation.IsRestrictedPost(tx, changed.Seq) {
-		takeBackAll(tx, changed.Seq, changed.Seq)
+		revokeAllCopies(tx, changed.Seq, changed.Seq)
 	}
 	return nil
 }
@@ -300,12 +300,12 @@ func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 		ended.Put(tx, row)
 	}
 	copiedFrom.DeleteRange(tx, pb.ForwardedFromKey{Seq: gone.From}, pb.ForwardedFromKey{Seq: gone.Through + 1})
-	takeBackAll(tx, gone.From, gone.Through)
+	revokeAllCopies(tx, gone.From, gone.Through)
 	return nil
 }
 
-// takeBackAll begins to revoke the copies of a range of messages, if there are any.
-func takeBackAll(tx *entity.Tx, from, through uint64) {
+// revokeAllCopies begins to revoke the copies of a range of messages, if there are any.
+func revokeAllCopies(tx *entity.Tx, from, through uint64) {
 	for key := range copies.ScanRange(tx, pb.ForwardedCopiesKey{Seq: from}, pb.ForwardedCopiesKey{Seq: through + 1}) {
 		tx.Continue(&pb.TakeBackPageRequest{From: key.Seq, Through: through})
 		return
@@ -316,14 +316,14 @@ func takeBackPage(tx *entity.Tx, req *pb.TakeBackPageRequest) (*pb.TakeBackPageR
 	var found []*pb.ForwardedCopy
 	looked := 0
 	for key, row := range copies.ScanRange(tx, pb.ForwardedCopiesKey{Seq: req.From}, pb.ForwardedCopiesKey{Seq: req.Through + 1}) {
-		if looked++; looked > lookedAtOnce || len(found) >= backAtOnce {
+		if looked++; looked > scanBatch || len(found) >= revokeCopiesBatch {
 			tx.Continue(&pb.TakeBackPageRequest{From: key.Seq, Through: req.Through})
 			break
 		}
 		copies.Delete(tx, key)
 		found = append(found, row.Copies...)
 	}
-	recall(tx, found, false)
+	retractCopies(tx, found, false)
 	return &pb.TakeBackPageResponse{}, nil
 }
 
@@ -348,11 +348,11 @@ func disownPage(tx *entity.Tx, req *pb.DisownPageRequest) (*pb.DisownPageRespons
 				copies.Delete(tx, key) // Otherwise revoking the message would take them back again.
 			}
 		}
-		if looked++; looked == lookedAtOnce || len(found) >= backAtOnce {
+		if looked++; looked == scanBatch || len(found) >= revokeCopiesBatch {
 			tx.Continue(&pb.DisownPageRequest{Member: req.Member, Seq: key.Seq, User: key.User})
 			break
 		}
 	}
-	recall(tx, found, !conversation.EraseMessages.Of(tx))
+	retractCopies(tx, found, !conversation.EraseMessages.Of(tx))
 	return &pb.DisownPageResponse{}, nil
 }

@@ -30,16 +30,16 @@ func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error
 	}
 	switch where := req.Where.(type) {
 	case *pb.HistoryRequest_Before:
-		resp.Events, resp.MoreBefore = before(v, where.Before, limit, entity.MaxPageBytes)
+		resp.Events, resp.MoreBefore = readBefore(v, where.Before, limit, entity.MaxPageBytes)
 	case *pb.HistoryRequest_After:
-		resp.Events, resp.MoreAfter = after(v, where.After, limit, entity.MaxPageBytes)
+		resp.Events, resp.MoreAfter = readAfter(v, where.After, limit, entity.MaxPageBytes)
 	case *pb.HistoryRequest_Around:
 		newer := limit - limit/2
-		resp.Events, resp.MoreBefore = before(v, where.Around, limit/2, entity.MaxPageBytes/2)
-		events, more := after(v, where.Around-min(1, where.Around), newer, entity.MaxPageBytes/2)
+		resp.Events, resp.MoreBefore = readBefore(v, where.Around, limit/2, entity.MaxPageBytes/2)
+		events, more := readAfter(v, where.Around-min(1, where.Around), newer, entity.MaxPageBytes/2)
 		resp.Events, resp.MoreAfter = append(resp.Events, events...), more
 	default:
-		resp.Events, resp.MoreBefore = before(v, v.Head().Seq+1, limit, entity.MaxPageBytes)
+		resp.Events, resp.MoreBefore = readBefore(v, v.Head().Seq+1, limit, entity.MaxPageBytes)
 	}
 	return resp, nil
 }
@@ -69,9 +69,9 @@ func firstSince(v *entity.View, at int64) (seq uint64) {
 	return seq
 }
 
-// before reads backwards, beginning below seq. It reads only the intervals that the caller may
+// readBefore reads backwards, beginning below seq. It reads only the intervals that the caller may
 // read, so the rest of the log costs nothing.
-func before(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
+func readBefore(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
 	p := page{view: v, reach: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
 	seq = min(max(seq, 1), v.Head().Seq+1)
 	above := uint64(0) // The start of the interval above, or 0 if there is none.
@@ -98,9 +98,9 @@ func before(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
 	return p.events, p.more
 }
 
-// after reads forwards, beginning above seq, in the same way. It does not show the caller
+// readAfter reads forwards, beginning above seq, in the same way. It does not show the caller
 // whether the log continues after their last interval.
-func after(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
+func readAfter(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
 	p := page{view: v, reach: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
 	seq = min(seq, v.Head().Seq)
 	for _, in := range p.reach.Intervals {
@@ -132,7 +132,7 @@ type page struct {
 
 // add adds a message, and reports whether the page had room for it.
 func (p *page) add(e *entity.Event) bool {
-	if !p.room() {
+	if !p.hasSpace() {
 		return false
 	}
 	p.limit--
@@ -153,12 +153,12 @@ func (p *page) add(e *entity.Event) bool {
 
 // skip adds a range that the caller may not read to the current hole.
 func (p *page) skip(from, through uint64) {
-	if from <= through && p.room() {
+	if from <= through && p.hasSpace() {
 		p.widen(from, through)
 	}
 }
 
-func (p *page) room() bool {
+func (p *page) hasSpace() bool {
 	p.more = p.more || p.limit == 0
 	return !p.more
 }

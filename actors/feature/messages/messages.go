@@ -88,7 +88,7 @@ func edit(tx *entity.Tx, req *pb.EditRequest) (*pb.EditResponse, error) {
 	case !conversation.Sendable(tx, sent.Content):
 		return nil, entity.Errorf(entity.Denied, "this message cannot be edited; revoke it and create a new one")
 	}
-	if err := within(tx, message, conversation.EditWindow.Of(tx), "edited"); err != nil {
+	if err := requireWithinWindow(tx, message, conversation.EditWindow.Of(tx), "edited"); err != nil {
 		return nil, err
 	}
 	content, err := conversation.AcceptContent(tx, req.Content, sent.Content)
@@ -137,7 +137,7 @@ func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 		if !author && !conversation.RevokeDirectByEither.Of(policy) {
 			return entity.Errorf(entity.Denied, "only the author of a message can revoke it")
 		}
-		return within(tx, message, conversation.RevokeWindowDirect.Of(policy), "revoked")
+		return requireWithinWindow(tx, message, conversation.RevokeWindowDirect.Of(policy), "revoked")
 	}
 	switch {
 	case conversation.Can(tx, member, pb.Right_DELETE_MESSAGES):
@@ -147,7 +147,7 @@ func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 	case conversation.HasPerReaderVisibility(tx): // A post or a comment stays where people find it, so it stays its author's.
 		return nil
 	}
-	return within(tx, message, conversation.RevokeWindowGroup.Of(policy), "revoked")
+	return requireWithinWindow(tx, message, conversation.RevokeWindowGroup.Of(policy), "revoked")
 }
 
 // deleteForMe deletes messages for the caller only. Former members can use it, too, for the
@@ -210,9 +210,9 @@ func milliseconds(window time.Duration) int64 {
 	return window.Milliseconds()
 }
 
-// within returns an error if the window for a change has ended since the message was sent. The
+// requireWithinWindow returns an error if the window for a change has ended since the message was sent. The
 // error names the limit.
-func within(tx *entity.Tx, message *entity.Event, window time.Duration, done string) error {
+func requireWithinWindow(tx *entity.Tx, message *entity.Event, window time.Duration, done string) error {
 	switch {
 	case window == entity.Unlimited:
 		return nil

@@ -17,17 +17,17 @@ var maxFound = entity.NewInt("nearby_people", 200, entity.Setting[int]{Unit: "pe
 const (
 	// pageSize is the number of people in a page.
 	pageSize = 50
-	// maxLookedAt bounds the people whose rows one request asks, whether the caller may see them or not.
-	maxLookedAt = 1000
+	// maxScanned bounds the people whose rows one request asks, whether the caller may see them or not.
+	maxScanned = 1000
 )
 
-var standing = entity.TableBy[pb.StandingKey]()
+var districtUsers = entity.TableBy[pb.StandingKey]()
 
 func stand(tx *entity.Tx, req *pb.StandRequest) (*pb.StandResponse, error) {
 	if key := (pb.StandingKey{Area: geo.Area(req.Area).Order(), User: req.User}); req.UserId == "" {
-		standing.Delete(tx, key)
+		districtUsers.Delete(tx, key)
 	} else {
-		standing.Put(tx, key, &pb.Standing{UserId: req.UserId})
+		districtUsers.Put(tx, key, &pb.Standing{UserId: req.UserId})
 	}
 	return &pb.StandResponse{}, nil
 }
@@ -38,7 +38,7 @@ func around(v *entity.View, req *pb.AroundRequest) (*pb.AroundResponse, error) {
 	resp, me := &pb.AroundResponse{}, v.Caller().Number
 	full := func() bool { return len(resp.UserIds) >= int(req.Limit) }
 	take := func(area, from, to uint64) {
-		for _, row := range standing.ScanRange(v, pb.StandingKey{Area: area, User: from}, pb.StandingKey{Area: area, User: to}) {
+		for _, row := range districtUsers.ScanRange(v, pb.StandingKey{Area: area, User: from}, pb.StandingKey{Area: area, User: to}) {
 			if resp.UserIds = append(resp.UserIds, row.UserId); full() {
 				return
 			}
@@ -57,7 +57,7 @@ func around(v *entity.View, req *pb.AroundRequest) (*pb.AroundResponse, error) {
 
 // firstArea returns the order of the first area of a span in which somebody stands, or 0.
 func firstArea(v *entity.View, first, last uint64) uint64 {
-	for key := range standing.ScanRange(v, pb.StandingKey{Area: first}, pb.StandingKey{Area: last + 1}) {
+	for key := range districtUsers.ScanRange(v, pb.StandingKey{Area: first}, pb.StandingKey{Area: last + 1}) {
 		return key.Area
 	}
 	return 0
@@ -65,11 +65,11 @@ func firstArea(v *entity.View, first, last uint64) uint64 {
 
 // one runs on the user who is looked at, so they are in no answer from the commit on in which they hide.
 func one(v *entity.View, req *pb.OneNearbyRequest) (*pb.OneNearbyResponse, error) {
-	row := now(v)
+	row := currentRow(v)
 	if account, _ := user.Accounts.Get(v); row == nil || account.GetUserId() != req.UserId || requireAllowed(v) != nil || !user.MayKnowWhere(v, v.Caller()) {
 		return &pb.OneNearbyResponse{}, nil
 	}
-	resp := &pb.OneNearbyResponse{Area: uint64(stored(row.Area))}
+	resp := &pb.OneNearbyResponse{Area: uint64(parseArea(row.Area))}
 	if len(req.Tags) > 0 {
 		resp.Shared = common(req.Tags, matched(v))
 	}
@@ -82,7 +82,7 @@ func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, er
 		return nil, err
 	}
 	skip, limit, err := entity.ParsePage(v, req.Cursor, pageSize)
-	row, most := now(v), maxFound.Of(v)
+	row, most := currentRow(v), maxFound.Of(v)
 	switch {
 	case err != nil:
 		return nil, err
@@ -92,7 +92,7 @@ func find(v *entity.View, req *pb.FindNearbyRequest) (*pb.FindNearbyResponse, er
 		return &pb.FindNearbyResponse{}, nil
 	}
 	end := min(int(skip)+limit, most)
-	s := &search{View: v, from: stored(row.Area), tags: matched(v), want: end + 1, seen: map[string]bool{v.Caller().User: true}}
+	s := &search{View: v, from: parseArea(row.Area), tags: matched(v), want: end + 1, seen: map[string]bool{v.Caller().User: true}}
 	if len(s.tags) > 0 { // The best match may be the last of the list, so each page needs all of it.
 		s.want = most
 	}
@@ -149,7 +149,7 @@ func (s *search) run() error {
 
 // done leaves half of the queries of a request for the districts.
 func (s *search) done() bool {
-	return len(s.found) >= s.want || len(s.seen) > min(maxLookedAt, entity.QueryAsks.Of(s)/2)
+	return len(s.found) >= s.want || len(s.seen) > min(maxScanned, entity.QueryAsks.Of(s)/2)
 }
 
 func (s *search) lookIn(area geo.Area) error {

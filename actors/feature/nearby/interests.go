@@ -26,7 +26,7 @@ var (
 	maxAdded = entity.NewInt("interests_per_day", 2*maxTags, entity.Setting[int]{Unit: "tags", Min: maxTags, Max: 1000,
 		About: "bounds the interests that somebody can add in a day, and so how many of those of people nearby one account can guess."})
 
-	matching = entity.NewPurpose("interests", 1, "to show you and people nearby which interests you share", offered)
+	interestsPurpose = entity.NewPurpose("interests", 1, "to show you and people nearby which interests you share", enabled)
 
 	interests = entity.OneRow[pb.OwnInterests]()
 	added     = entity.OneRow[pb.AddedInterests]()
@@ -39,10 +39,10 @@ func setInterests(tx *entity.Tx, req *pb.SetInterestsRequest) (*pb.SetInterestsR
 	if err := requireAdult(tx); len(req.Tags) > 0 && err != nil {
 		return nil, err
 	}
-	if len(req.Tags) > 0 && !user.Consented(tx, matching) {
+	if len(req.Tags) > 0 && !user.Consented(tx, interestsPurpose) {
 		return nil, entity.Errorf(entity.Denied, "agree first that people nearby learn which interests they share with you (Consents.Give)")
 	}
-	tags, err := plainTags(req.Tags)
+	tags, err := normalizeTags(req.Tags)
 	if err != nil {
 		return nil, err
 	}
@@ -50,17 +50,17 @@ func setInterests(tx *entity.Tx, req *pb.SetInterestsRequest) (*pb.SetInterestsR
 	if err := countAdded(tx, len(tags)-len(common(tags, old.GetInterests()))); err != nil {
 		return nil, err
 	}
-	keepInterests(tx, tags, old.GetPaused())
+	putInterests(tx, tags, old.GetPaused())
 	return &pb.SetInterestsResponse{}, nil
 }
 
-// plainTags returns tags as they are compared. No error repeats one: errors are logged.
-func plainTags(given []string) (tags []string, err error) {
+// normalizeTags returns tags as they are compared. No error repeats one: errors are logged.
+func normalizeTags(given []string) (tags []string, err error) {
 	if len(given) > maxTags {
 		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d interests", maxTags)
 	}
 	for _, text := range given {
-		tag := plain(text[:min(len(text), maxTagBytes)])
+		tag := normalizeTag(text[:min(len(text), maxTagBytes)])
 		switch {
 		case len(text) > maxTagBytes || utf8.RuneCountInString(tag) > maxTagChars:
 			return nil, entity.Errorf(entity.TooLarge, "an interest has at most %d characters", maxTagChars)
@@ -73,8 +73,8 @@ func plainTags(given []string) (tags []string, err error) {
 	return tags, nil
 }
 
-// plain does not change its own result, so a client can send back what it has got.
-func plain(text string) string {
+// normalizeTag does not change its own result, so a client can send back what it has got.
+func normalizeTag(text string) string {
 	lower := norm.NFKC.String(strings.ToLower(norm.NFKC.String(text)))
 	return strings.TrimLeft(strings.Join(strings.Fields(lower), " "), "# ")
 }
@@ -103,7 +103,7 @@ func countAdded(tx *entity.Tx, tags int) error {
 	return nil
 }
 
-func keepInterests(tx *entity.Tx, tags []string, paused bool) {
+func putInterests(tx *entity.Tx, tags []string, paused bool) {
 	switch old, _ := interests.Get(tx); {
 	case slices.Equal(old.GetInterests(), tags) && old.GetPaused() == paused:
 		return
@@ -119,7 +119,7 @@ func pauseInterests(tx *entity.Tx, req *pb.PauseInterestsRequest) (*pb.PauseInte
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
-	keepInterests(tx, interests.Edit(tx).Interests, req.Paused)
+	putInterests(tx, interests.Edit(tx).Interests, req.Paused)
 	return &pb.PauseInterestsResponse{}, nil
 }
 
@@ -133,22 +133,22 @@ func getInterests(v *entity.View, _ *pb.GetInterestsRequest) (*pb.GetInterestsRe
 
 // matched returns the tags by which the user is matched. They must not be changed.
 func matched(v *entity.View) []string {
-	if row, ok := interests.Get(v); ok && !row.Paused && user.Consented(v, matching) {
+	if row, ok := interests.Get(v); ok && !row.Paused && user.Consented(v, interestsPurpose) {
 		return row.Interests
 	}
 	return nil
 }
 
 func matchingWithdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
-	if said.Purpose == matching.Name {
-		keepInterests(tx, nil, interests.Edit(tx).Paused)
+	if said.Purpose == interestsPurpose.Name {
+		putInterests(tx, nil, interests.Edit(tx).Paused)
 	}
 	return nil
 }
 
 func tooYoungToMatch(tx *entity.Tx, _ *pb.AgeChanged) error {
 	if user.IsMinor(tx) {
-		keepInterests(tx, nil, interests.Edit(tx).Paused)
+		putInterests(tx, nil, interests.Edit(tx).Paused)
 	}
 	return nil
 }

@@ -46,23 +46,23 @@ var Feature = entity.Feature{Name: "nearby", Parts: []entity.Part{
 }}
 
 var (
-	offered = entity.NewBool("nearby", false, entity.Setting[bool]{
+	enabled = entity.NewBool("nearby", false, entity.Setting[bool]{
 		Profiles: map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
 		About:    "lets adults show themselves to people nearby, who then know in which area they are."})
-	longest = entity.NewDuration("nearby_longest", 24*time.Hour, entity.Setting[time.Duration]{Min: 30 * time.Minute, Max: 24 * time.Hour,
+	maxDuration = entity.NewDuration("nearby_longest", 24*time.Hour, entity.Setting[time.Duration]{Min: 30 * time.Minute, Max: 24 * time.Hour,
 		About: "bounds how long somebody is shown to people nearby before they have to ask for it again. 24 h: the areas of home and work together say much about who somebody is."})
 	maxShows = entity.NewInt("nearby_shows_per_day", 24, entity.Setting[int]{Unit: "times", Min: 1, Max: 1000,
 		About: "bounds how often somebody can show themselves to people nearby, and so from how many places one account looks around."})
 
-	purpose = entity.NewPurpose("nearby", 1, "to show people nearby in which area you are, for as long as you choose", offered)
+	purpose = entity.NewPurpose("nearby", 1, "to show people nearby in which area you are, for as long as you choose", enabled)
 )
 
 const (
 	// tick is how often others can see a change between the smallest areas: a walker crosses one in that time. It
 	// doubles with each size. It is no setting, because a tenant must not weaken the promise.
 	tick = 15 * time.Minute
-	// usualTime is how long somebody is shown who does not say.
-	usualTime = 3 * time.Hour
+	// defaultDuration is how long somebody is shown who does not say.
+	defaultDuration = 3 * time.Hour
 )
 
 var (
@@ -74,11 +74,11 @@ func show(tx *entity.Tx, req *pb.ShowNearbyRequest) (*pb.ShowNearbyResponse, err
 	if err := cmp.Or(user.Claim(tx, tx.Caller().User), requireAllowed(tx)); err != nil {
 		return nil, err
 	}
-	most := longest.Of(tx)
+	most := maxDuration.Of(tx)
 	if int64(req.Minutes) > int64(most/time.Minute) {
 		return nil, entity.Errorf(entity.TooLarge, "you can show yourself for at most %d minutes at a time", most/time.Minute)
 	}
-	row := now(tx)
+	row := currentRow(tx)
 	if row == nil || req.Cell != "" {
 		area, err := areaOf(tx, req.Cell)
 		if err := cmp.Or(err, countShow(tx)); err != nil {
@@ -86,8 +86,8 @@ func show(tx *entity.Tx, req *pb.ShowNearbyRequest) (*pb.ShowNearbyResponse, err
 		}
 		row = &pb.Shown{Area: area.String(), Device: tx.Caller().Device}
 	}
-	row.Until = tx.Now().Add(cmp.Or(time.Duration(req.Minutes)*time.Minute, min(usualTime, most))).UnixMilli()
-	keep(tx, row)
+	row.Until = tx.Now().Add(cmp.Or(time.Duration(req.Minutes)*time.Minute, min(defaultDuration, most))).UnixMilli()
+	putRow(tx, row)
 	tx.Emit(&pb.NearbyChanged{})
 	return &pb.ShowNearbyResponse{Area: row.Area, Until: row.Until}, nil
 }
@@ -104,7 +104,7 @@ func requireAllowed(v entity.Viewer) error {
 // requireAdult returns an error if no consent can let the user take part.
 func requireAdult(v entity.Viewer) error {
 	switch unmet := user.RequireMet(v); {
-	case !offered.Of(v):
+	case !enabled.Of(v):
 		return entity.Errorf(entity.Unsupported, "people nearby are not offered here")
 	case user.IsMinor(v):
 		return entity.Errorf(entity.Denied, "people nearby are only for adults")
@@ -142,7 +142,7 @@ func move(tx *entity.Tx, req *pb.MoveNearbyRequest) (*pb.MoveNearbyResponse, err
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
-	row := now(tx)
+	row := currentRow(tx)
 	to, err := areaOf(tx, req.Cell)
 	switch {
 	case err != nil:
@@ -154,10 +154,10 @@ func move(tx *entity.Tx, req *pb.MoveNearbyRequest) (*pb.MoveNearbyResponse, err
 	case to.String() == cmp.Or(row.NextArea, row.Area): // Nothing changes, so nothing is written.
 	case to.String() == row.Area:
 		row.NextArea, row.NextAt = "", 0
-		keep(tx, row)
+		putRow(tx, row)
 	default:
-		row.NextArea, row.NextAt = to.String(), nextTick(tx, stored(row.Area), to).UnixMilli()
-		keep(tx, row)
+		row.NextArea, row.NextAt = to.String(), nextTick(tx, parseArea(row.Area), to).UnixMilli()
+		putRow(tx, row)
 	}
 	return &pb.MoveNearbyResponse{Area: to.String(), From: row.NextAt}, nil
 }
@@ -183,8 +183,8 @@ func hide(tx *entity.Tx, _ *pb.HideNearbyRequest) (*pb.HideNearbyResponse, error
 
 // settle may run early.
 func settle(tx *entity.Tx, _ *pb.SettleNearbyRequest) (*pb.SettleNearbyResponse, error) {
-	if row := now(tx); row != nil {
-		keep(tx, row)
+	if row := currentRow(tx); row != nil {
+		putRow(tx, row)
 	} else {
 		end(tx)
 	}
@@ -195,21 +195,21 @@ func state(v *entity.View, _ *pb.NearbyStateRequest) (*pb.NearbyStateResponse, e
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
-	if !offered.Of(v) || user.IsMinor(v) {
+	if !enabled.Of(v) || user.IsMinor(v) {
 		return &pb.NearbyStateResponse{}, nil
 	}
-	row := now(v)
+	row := currentRow(v)
 	return &pb.NearbyStateResponse{
 		Offered: true, Area: row.GetArea(), Until: row.GetUntil(), Here: row != nil && row.Device == v.Caller().Device, NextAt: row.GetNextAt(),
-		MostMinutes: uint32(longest.Of(v) / time.Minute),
+		MostMinutes: uint32(maxDuration.Of(v) / time.Minute),
 	}, nil
 }
 
-// now returns a copy of the user's row as it is if no timer is late, or nil if they are hidden. A row that would last
+// currentRow returns a copy of the user's row as it is if no timer is late, or nil if they are hidden. A row that would last
 // longer than any may was written by a clock that was ahead, or under another policy.
-func now(v entity.Viewer) *pb.Shown {
+func currentRow(v entity.Viewer) *pb.Shown {
 	row, ok := shown.Get(v)
-	if left := time.UnixMilli(row.GetUntil()).Sub(v.Now()); !ok || left <= 0 || left > longest.Of(v)+tick || !offered.Of(v) {
+	if left := time.UnixMilli(row.GetUntil()).Sub(v.Now()); !ok || left <= 0 || left > maxDuration.Of(v)+tick || !enabled.Of(v) {
 		return nil
 	}
 	if row.NextArea != "" && row.NextAt <= v.Now().UnixMilli() {
@@ -218,8 +218,8 @@ func now(v entity.Viewer) *pb.Shown {
 	return row.CloneVT()
 }
 
-// keep stores the user's row, tells the districts if its area is new, and sets the timer.
-func keep(tx *entity.Tx, row *pb.Shown) {
+// putRow stores the user's row, tells the districts if its area is new, and sets the timer.
+func putRow(tx *entity.Tx, row *pb.Shown) {
 	if old, was := shown.Get(tx); old.GetArea() != row.Area {
 		if was {
 			tellDistrict(tx, old.Area, "")
@@ -241,12 +241,12 @@ func end(tx *entity.Tx) {
 }
 
 func tellDistrict(tx *entity.Tx, text, userID string) {
-	area := stored(text)
+	area := parseArea(text)
 	tx.Tell(entity.Cell(tx.Self().Tenant, area.District()), &pb.StandRequest{Area: uint64(area), User: tx.Self().ID, UserId: userID})
 }
 
-// stored returns the area of a row. It is text there, so that people can use the copy of their data.
-func stored(text string) geo.Area {
+// parseArea returns the area of a row. It is text there, so that people can use the copy of their data.
+func parseArea(text string) geo.Area {
 	area, _ := geo.Parse(text)
 	return area
 }

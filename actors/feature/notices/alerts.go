@@ -14,25 +14,25 @@ import (
 // But others decide what a notice says, and could make it seem new again and again. So rings are also counted in a row of their own,
 // which only the user can empty: by looking, or by blocking. Beyond its limits a notice is silent.
 
-var unheeded = entity.OneRow[pb.UnheededRings]()
+var unseenAlerts = entity.OneRow[pb.UnheededRings]()
 
 const (
-	// pace is the time after which an unread notice rings again, and datePace that of a gathering, which may begin soon.
-	pace, datePace = time.Hour, 15 * time.Minute
-	// night is how long a ring counts.
-	night = 12 * time.Hour
+	// alertInterval is the time after which an unread notice rings again, and meetupAlertInterval that of a gathering, which may begin soon.
+	alertInterval, meetupAlertInterval = time.Hour, 15 * time.Minute
+	// alertWindow is how long a ring counts.
+	alertWindow = 12 * time.Hour
 	// These bound the rings of one kind in a night: by one person in one place, in one place, and in all.
-	ringsByOne, ringsInOnePlace, ringsInAll = 3, 12, 50
+	maxAlertsPerSender, maxAlertsPerSource, maxAlerts = 3, 12, 50
 )
 
-// ringTime returns when a new cause may ring. old is the notice that it joins, or nil.
-func ringTime(now time.Time, old *pb.PostNotice, why pb.PostNotice_Why) int64 {
+// alertTime returns when a new cause may ring. old is the notice that it joins, or nil.
+func alertTime(now time.Time, old *pb.PostNotice, why pb.PostNotice_Why) int64 {
 	if !old.GetUnread() && !old.GetWithdrawn() || why != old.Why && outranks(why, old) {
 		return now.UnixMilli()
 	}
-	wait := pace
+	wait := alertInterval
 	if old.Date != 0 {
-		wait = datePace
+		wait = meetupAlertInterval
 	}
 	switch left := time.UnixMilli(old.RingsAt).Sub(now); {
 	case left.Abs() > wait: // If it is that far ahead, the clock was wrong.
@@ -51,9 +51,9 @@ func outranks(why pb.PostNotice_Why, old *pb.PostNotice) bool {
 	return why > old.Why && !old.Withdrawn
 }
 
-// spendRing counts a ring for a cause of a notice, and reports whether there was room for it. anew says that the notice had been withdrawn.
-func spendRing(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, anew bool) bool {
-	ring, most := &pb.UnheededRings_Ring{At: n.At, ConversationId: n.ConversationId, Seq: n.Seq, Why: cause.Why, Mark: cause.Mark}, ringsInOnePlace
+// spendAlert counts a ring for a cause of a notice, and reports whether there was room for it. anew says that the notice had been withdrawn.
+func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, anew bool) bool {
+	ring, most := &pb.UnheededRings_Ring{At: n.At, ConversationId: n.ConversationId, Seq: n.Seq, Why: cause.Why, Mark: cause.Mark}, maxAlertsPerSource
 	switch why := cause.Why; {
 	case why == pb.PostNotice_REPLIED: // Both may be muted, so they do not count against mentions.
 		ring.Why = pb.PostNotice_COMMENTED
@@ -61,7 +61,7 @@ func spendRing(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, anew
 		!blockStops(why) && user.HasBlocked(tx, tx.Caller()):
 		most = 1
 	}
-	rings := slices.DeleteFunc(unheeded.Edit(tx).Rings, func(r *pb.UnheededRings_Ring) bool { return tx.Now().Sub(time.UnixMilli(r.At)).Abs() >= night })
+	rings := slices.DeleteFunc(unseenAlerts.Edit(tx).Rings, func(r *pb.UnheededRings_Ring) bool { return tx.Now().Sub(time.UnixMilli(r.At)).Abs() >= alertWindow })
 	byOne, here, all := 0, 0, 0
 	for _, r := range rings {
 		if r.Why != ring.Why {
@@ -75,32 +75,32 @@ func spendRing(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, anew
 		}
 	}
 	switch friend := isPersonal(cause.Why) && user.IsClose(tx, tx.Caller()); {
-	case byOne >= ringsByOne && n.Date == 0: // A date may have to be moved more often.
+	case byOne >= maxAlertsPerSender && n.Date == 0: // A date may have to be moved more often.
 		return false
-	case friend && all < 2*ringsInAll: // Strangers cannot use up the rings of friends.
-	case here >= most || all >= ringsInAll:
+	case friend && all < 2*maxAlerts: // Strangers cannot use up the rings of friends.
+	case here >= most || all >= maxAlerts:
 		return false
 	}
-	unheeded.Put(tx, &pb.UnheededRings{Rings: append(rings, ring), EndsAt: tx.Now().Add(night).UnixMilli()})
+	unseenAlerts.Put(tx, &pb.UnheededRings{Rings: append(rings, ring), EndsAt: tx.Now().Add(alertWindow).UnixMilli()})
 	return true
 }
 
-// heeded returns a notice about a tribe that the user has read, or whose matter they have decided themselves. The next one rings at once.
-func heeded(tx *entity.Tx, n *pb.PostNotice) *pb.PostNotice {
-	forgetRings(tx, func(r *pb.UnheededRings_Ring) bool { return r.ConversationId == n.ConversationId && r.Why == n.Why })
+// acknowledge returns a notice about a tribe that the user has read, or whose matter they have decided themselves. The next one rings at once.
+func acknowledge(tx *entity.Tx, n *pb.PostNotice) *pb.PostNotice {
+	clearAlerts(tx, func(r *pb.UnheededRings_Ring) bool { return r.ConversationId == n.ConversationId && r.Why == n.Why })
 	n = n.CloneVT()
 	n.RingsAt = 0
 	return n
 }
 
-func forgetRings(tx *entity.Tx, which func(*pb.UnheededRings_Ring) bool) {
-	row := unheeded.Edit(tx)
+func clearAlerts(tx *entity.Tx, which func(*pb.UnheededRings_Ring) bool) {
+	row := unseenAlerts.Edit(tx)
 	if !slices.ContainsFunc(row.Rings, which) {
 		return
 	}
 	if row.Rings = slices.DeleteFunc(row.Rings, which); len(row.Rings) > 0 {
-		unheeded.Put(tx, row)
+		unseenAlerts.Put(tx, row)
 	} else {
-		unheeded.Delete(tx)
+		unseenAlerts.Delete(tx)
 	}
 }

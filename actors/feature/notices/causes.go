@@ -21,14 +21,14 @@ func blockStops(why pb.PostNotice_Why) bool {
 func newCause(tx *entity.Tx, req *pb.NotifyOfPostRequest, by string) *pb.PostNotice_Cause {
 	cause := &pb.PostNotice_Cause{Why: req.Why, Comment: req.Comment, At: tx.Now().UnixMilli()}
 	if blockStops(req.Why) {
-		cause.Mark = markOf(tx, by)
+		cause.Mark = userHash(tx, by)
 	}
 	return cause
 }
 
-// markOf returns what stands for somebody in the user's notices; it is never 0. It has only 16 bits, and others for each user,
+// userHash returns what stands for somebody in the user's notices; it is never 0. It has only 16 bits, and others for each user,
 // because it outlasts the erasure of that person. If two have the same, a block of one withdraws the notices of both.
-func markOf(tx *entity.Tx, person string) uint32 {
+func userHash(tx *entity.Tx, person string) uint32 {
 	account, _ := user.Accounts.Get(tx)
 	return 1 + uint32(binary.BigEndian.Uint16(tx.KeyedHash("cause of a notice", account.GetUserId(), person)))
 }
@@ -44,13 +44,13 @@ func add(row *pb.PostNotice, cause *pb.PostNotice_Cause) {
 		row.Causes = slices.Delete(row.Causes, oldest, oldest+1)
 	}
 	row.Causes = append(row.Causes, cause)
-	sumUp(row)
+	applyTopCause(row)
 }
 
 // blocked withdraws what somebody has caused, and nothing else.
 func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
-	mark := markOf(tx, who.UserId)
-	forgetRings(tx, func(r *pb.UnheededRings_Ring) bool { return r.Mark == mark })
+	mark := userHash(tx, who.UserId)
+	clearAlerts(tx, func(r *pb.UnheededRings_Ring) bool { return r.Mark == mark })
 	for _, row := range user.PostNotices.Scan(tx, nil) {
 		withdraw(tx, row, func(c *pb.PostNotice_Cause) bool { return c.Mark == mark })
 	}
@@ -64,16 +64,16 @@ func withdraw(tx *entity.Tx, old *pb.PostNotice, gone func(*pb.PostNotice_Cause)
 	}
 	row := old.CloneVT()
 	if row.Causes = slices.DeleteFunc(row.Causes, gone); len(row.Causes) > 0 {
-		sumUp(row)
+		applyTopCause(row)
 	} else {
 		row.Withdrawn, row.Unread, row.Comment = true, false, 0
 	}
 	user.PostNotices.Put(tx, user.NoticeKey(row), row)
-	emit(tx, shown(row))
+	emit(tx, forClient(row))
 }
 
-// sumUp lets a notice say its weightiest cause: a mention says more than a comment.
-func sumUp(row *pb.PostNotice) {
+// applyTopCause lets a notice say its weightiest cause: a mention says more than a comment.
+func applyTopCause(row *pb.PostNotice) {
 	row.Why = pb.PostNotice_WHY_UNSPECIFIED
 	for _, c := range row.Causes {
 		if c.Why > row.Why {

@@ -26,9 +26,9 @@ var _ = entity.NewDuration("activity_life", 30*24*time.Hour, entity.Setting[time
 	About: "is how long people find a notice that somebody has answered or mentioned them at a post. 30 d."})
 
 const (
-	// maxNotices bounds those of one person, and maxOfOnePlace those that anybody can cause in one tribe or page, so that a
+	// maxNotices bounds those of one person, and maxPerSource those that anybody can cause in one tribe or page, so that a
 	// flood there leaves the others. The oldest one makes room.
-	maxNotices, maxOfOnePlace = 100, 30
+	maxNotices, maxPerSource = 100, 30
 )
 
 func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostResponse, error) {
@@ -40,7 +40,7 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	case account.GetUserId() != req.UserId:
 	case req.Withdrawn:
 		if old != nil && req.Seq == 0 && (tx.Caller().Ref() == tx.Self() || !old.Unread && !old.Withdrawn) {
-			old = heeded(tx, old)
+			old = acknowledge(tx, old)
 		}
 		withdraw(tx, old, func(c *pb.PostNotice_Cause) bool { // With a post go its comments.
 			return (req.Comment == 0 || c.Comment == req.Comment) && (req.Seq == 0 || isPersonal(c.Why))
@@ -49,9 +49,9 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	default:
 		renew(tx, row, old, newCause(tx, req, by))
 		if user.PostNotices.Put(tx, key, row); old == nil || old.Withdrawn {
-			makeRoom(tx, row.ConversationId)
+			evictOldest(tx, row.ConversationId)
 		}
-		emit(tx, shown(row))
+		emit(tx, forClient(row))
 	}
 	return &pb.NotifyOfPostResponse{}, nil
 }
@@ -66,14 +66,14 @@ func renew(tx *entity.Tx, row, old *pb.PostNotice, cause *pb.PostNotice_Cause) {
 		row.Causes = slices.Clone(old.Causes)
 	}
 	add(row, cause)
-	at := ringTime(tx.Now(), old, cause.Why)
-	if planned := at == row.RingsAt && at > row.At; !planned && spendRing(tx, row, cause, old.GetWithdrawn()) {
+	at := alertTime(tx.Now(), old, cause.Why)
+	if planned := at == row.RingsAt && at > row.At; !planned && spendAlert(tx, row, cause, old.GetWithdrawn()) {
 		row.RingsAt = at
 	}
 }
 
-// makeRoom deletes the notices that are too many. Withdrawn ones have room of their own, or a flood of them would push out the others unseen.
-func makeRoom(tx *entity.Tx, place uint64) {
+// evictOldest deletes the notices that are too many. Withdrawn ones have room of their own, or a flood of them would push out the others unseen.
+func evictOldest(tx *entity.Tx, place uint64) {
 	trim := func(prefix pb.Prefix[pb.PostNoticeKey], most int, counts func(*pb.PostNotice) bool) {
 		rows := func(yield func(pb.PostNoticeKey, *pb.PostNotice) bool) {
 			for key, row := range user.PostNotices.Scan(tx, prefix) {
@@ -86,8 +86,8 @@ func makeRoom(tx *entity.Tx, place uint64) {
 			user.PostNotices.Delete(tx, oldest)
 		}
 	}
-	trim(nil, maxOfOnePlace, (*pb.PostNotice).GetWithdrawn)
-	trim(pb.PostNoticeByConversation(place), maxOfOnePlace, func(n *pb.PostNotice) bool {
+	trim(nil, maxPerSource, (*pb.PostNotice).GetWithdrawn)
+	trim(pb.PostNoticeByConversation(place), maxPerSource, func(n *pb.PostNotice) bool {
 		return !n.Withdrawn && (isPersonal(n.Why) || n.Why == pb.PostNotice_PLEADED)
 	})
 	trim(nil, maxNotices, func(n *pb.PostNotice) bool { return !n.Withdrawn })
@@ -103,8 +103,8 @@ func emit(tx *entity.Tx, changed *pb.PostNotice) {
 	tx.EmitAnonymous(event)
 }
 
-// shown returns a notice as clients get it.
-func shown(row *pb.PostNotice) *pb.PostNotice {
+// forClient returns a notice as clients get it.
+func forClient(row *pb.PostNotice) *pb.PostNotice {
 	row = row.CloneVT()
 	row.Causes, row.RingsAt = nil, 0
 	return row
@@ -117,7 +117,7 @@ func list(v *entity.View, _ *pb.ActivityRequest) (*pb.ActivityResponse, error) {
 	resp := &pb.ActivityResponse{}
 	for _, row := range user.LatestFirst(user.PostNotices.Scan(v, nil)) {
 		if !row.Withdrawn {
-			resp.Notices = append(resp.Notices, shown(row))
+			resp.Notices = append(resp.Notices, forClient(row))
 		}
 	}
 	return resp, nil
@@ -130,7 +130,7 @@ func markSeen(tx *entity.Tx, req *pb.MarkActivitySeenRequest) (*pb.MarkActivityS
 	meant := func(place, seq uint64) bool {
 		return req.ConversationId == 0 || place == req.ConversationId && seq == req.Seq
 	}
-	forgetRings(tx, func(r *pb.UnheededRings_Ring) bool { return meant(r.ConversationId, r.Seq) })
+	clearAlerts(tx, func(r *pb.UnheededRings_Ring) bool { return meant(r.ConversationId, r.Seq) })
 	marked := false
 	for key, row := range user.PostNotices.Scan(tx, nil) {
 		if row.Unread && meant(row.ConversationId, row.Seq) {

@@ -9,13 +9,13 @@ import (
 	"kith/actors/user"
 )
 
-// countEvery is the shortest time between two numbers that a page tells its owner. 3 s: each of them
+// countInterval is the shortest time between two numbers that a page tells its owner. 3 s: each of them
 // writes a few rows and is sent to everybody who looks at the owner, however many people follow them.
-const countEvery = 3 * time.Second
+const countInterval = 3 * time.Second
 
 // changed makes the page count at the end of the current period.
 func changed(tx *entity.Tx) {
-	tx.TellAt(nil, tx.Now().Truncate(countEvery).Add(countEvery), &pb.CountFollowersRequest{})
+	tx.TellAt(nil, tx.Now().Truncate(countInterval).Add(countInterval), &pb.CountFollowersRequest{})
 }
 
 func count(tx *entity.Tx, _ *pb.CountFollowersRequest) (*pb.CountFollowersResponse, error) {
@@ -25,7 +25,7 @@ func count(tx *entity.Tx, _ *pb.CountFollowersRequest) (*pb.CountFollowersRespon
 	}
 	tx.Tell(entity.User(tx.Self().Tenant, info.GetPageOf()), &pb.FollowersCountedRequest{
 		Followers: info.GetMembers() - 1, // The owner is a member, too.
-		Requests:  uint32(waiting(tx)),
+		Requests:  uint32(pendingCount(tx)),
 	})
 	return &pb.CountFollowersResponse{}, nil
 }

@@ -15,37 +15,37 @@ var (
 )
 
 var (
-	doors  = entity.TableBy[pb.PageDoorKey]()
-	asking = entity.TableBy[pb.AskingFollowerKey]() // has those whose request the owner hears of
-	shuts  = entity.OneRow[pb.PageShuts]()
+	accessRows       = entity.TableBy[pb.PageDoorKey]()
+	pendingFollowers = entity.TableBy[pb.AskingFollowerKey]() // has those whose request the owner hears of
+	blockCounts      = entity.OneRow[pb.PageShuts]()
 )
 
-func doorKey(v entity.Viewer, id string) pb.PageDoorKey {
+func accessKey(v entity.Viewer, id string) pb.PageDoorKey {
 	return pb.PageDoorKey{User: entity.UserNumber(v.Self().Tenant, id)}
 }
 
-// heard reports whether the owner of the page hears of somebody's request.
-func heard(door *pb.PageDoor) bool { return door.GetAsked() && !door.GetQuiet() }
+// isRequestVisible reports whether the owner of the page hears of somebody's request.
+func isRequestVisible(access *pb.PageDoor) bool { return access.GetAsked() && !access.GetQuiet() }
 
-// putDoor stores what has become of somebody, and updates the owner's list of requests.
-func putDoor(tx *entity.Tx, id string, door *pb.PageDoor) {
-	key := doorKey(tx, id)
-	switch waits := asking.Has(tx, pb.AskingFollowerKey(key)); {
-	case heard(door) && !waits:
-		asking.Put(tx, pb.AskingFollowerKey(key), &pb.AskingFollower{UserId: id, At: tx.Now().UnixMilli()})
+// putAccess stores what has become of somebody, and updates the owner's list of requests.
+func putAccess(tx *entity.Tx, id string, access *pb.PageDoor) {
+	key := accessKey(tx, id)
+	switch waits := pendingFollowers.Has(tx, pb.AskingFollowerKey(key)); {
+	case isRequestVisible(access) && !waits:
+		pendingFollowers.Put(tx, pb.AskingFollowerKey(key), &pb.AskingFollower{UserId: id, At: tx.Now().UnixMilli()})
 		changed(tx)
-	case !heard(door) && waits:
-		asking.Delete(tx, pb.AskingFollowerKey(key))
+	case !isRequestVisible(access) && waits:
+		pendingFollowers.Delete(tx, pb.AskingFollowerKey(key))
 		changed(tx)
 	}
-	switch known := doors.Has(tx, key); {
-	case door.Asked || door.Refused:
-		doors.Put(tx, key, door)
+	switch known := accessRows.Has(tx, key); {
+	case access.Asked || access.Refused:
+		accessRows.Put(tx, key, access)
 		if !known {
 			trace(tx, id)
 		}
 	case known:
-		doors.Delete(tx, key)
+		accessRows.Delete(tx, key)
 	}
 }
 
@@ -72,30 +72,30 @@ func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 		return &pb.FollowResponse{ConversationId: tx.Self().ID}, nil
 	}
 	// A block can come between the question and this Step. Then the question is another one, too.
-	since, _ := shuts.Get(tx)
+	since, _ := blockCounts.Get(tx)
 	said, err := entity.Ask[*pb.ApproachPageResponse](tx, &pb.ApproachPageRequest{UserId: req.UserId, ConversationId: req.ConversationId, Shuts: since.GetCount()})
-	door := doors.Edit(tx, doorKey(tx, me))
+	access := accessRows.Edit(tx, accessKey(tx, me))
 	switch {
 	case err != nil:
 		return nil, err
 	case said.Avoids:
 		return nil, entity.Errorf(entity.Denied, "you have blocked this person: unblock them to follow them")
-	case said.Follows && !door.Refused:
+	case said.Follows && !access.Refused:
 		return &pb.FollowResponse{ConversationId: tx.Self().ID}, admit(tx, req.UserId, me)
 	}
-	if !door.Asked {
+	if !access.Asked {
 		if err := spend(tx); err != nil {
 			return nil, err
 		}
 	}
-	arrives := (said.Follows || said.Asks && !door.Refused) && (heard(door) || waiting(tx) < maxRequests.Of(tx))
+	arrives := (said.Follows || said.Asks && !access.Refused) && (isRequestVisible(access) || pendingCount(tx) < maxRequests.Of(tx))
 	if arrives {
 		if err := create(tx, req.UserId); err != nil {
 			return nil, err
 		}
 	}
-	door.Asked, door.Quiet = true, !arrives
-	putDoor(tx, me, door)
+	access.Asked, access.Quiet = true, !arrives
+	putAccess(tx, me, access)
 	return &pb.FollowResponse{}, nil // The reply does not say whether the request arrives.
 }
 
@@ -112,9 +112,9 @@ func spend(tx *entity.Tx) error {
 	return nil
 }
 
-// waiting returns the number of requests that the owner hears of.
-func waiting(tx *entity.Tx) int {
-	return asking.Count(tx, nil)
+// pendingCount returns the number of requests that the owner hears of.
+func pendingCount(tx *entity.Tx) int {
+	return pendingFollowers.Count(tx, nil)
 }
 
 // admit lets somebody follow the owner of this page.
@@ -125,17 +125,17 @@ func admit(tx *entity.Tx, owner, id string) error {
 	if most := maxFollowers.Of(tx); int(conversation.Of(tx).GetMembers()) > most { // The owner is a member, too.
 		return entity.Errorf(entity.TooLarge, "a person can have at most %d followers", most)
 	}
-	door := doors.Edit(tx, doorKey(tx, id))
-	door.Asked, door.Refused = false, false
-	putDoor(tx, id, door)
+	access := accessRows.Edit(tx, accessKey(tx, id))
+	access.Asked, access.Refused = false, false
+	putAccess(tx, id, access)
 	changed(tx)
 	_, err := conversation.AddMembers(tx, nil, pb.Role_MEMBER, id)
 	return err
 }
 
-// exclude ends somebody's membership and reports whether they were a follower. The event does not
+// dropFollower ends somebody's membership and reports whether they were a follower. The event does not
 // name them.
-func exclude(tx *entity.Tx, id string) bool {
+func dropFollower(tx *entity.Tx, id string) bool {
 	_, here := conversation.Member(tx, id)
 	if here {
 		conversation.RemoveMember(tx, &pb.SubscriberLeft{}, id)
@@ -149,13 +149,13 @@ func unfollow(tx *entity.Tx, req *pb.UnfollowRequest) (*pb.UnfollowResponse, err
 		return nil, err
 	}
 	me := tx.Caller().User
-	left, key := exclude(tx, me), doorKey(tx, me)
-	if !left && !doors.Has(tx, key) {
+	left, key := dropFollower(tx, me), accessKey(tx, me)
+	if !left && !accessRows.Has(tx, key) {
 		trace(tx, me) // The page remembers this request.
 	}
-	door := doors.Edit(tx, key)
-	door.Asked = false
-	putDoor(tx, me, door)
+	access := accessRows.Edit(tx, key)
+	access.Asked = false
+	putAccess(tx, me, access)
 	return &pb.UnfollowResponse{}, nil
 }
 
@@ -195,11 +195,11 @@ func accept(tx *entity.Tx, req *pb.AcceptFollowerRequest) (*pb.AcceptFollowerRes
 	if err := requireOwn(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	door, _ := doors.Get(tx, doorKey(tx, req.UserId))
+	access, _ := accessRows.Get(tx, accessKey(tx, req.UserId))
 	switch _, here := conversation.Member(tx, req.UserId); {
 	case here:
 		return &pb.AcceptFollowerResponse{}, nil
-	case !heard(door):
+	case !isRequestVisible(access):
 		return nil, entity.Errorf(entity.NotFound, "there is no request from this person; they may have withdrawn it")
 	}
 	return &pb.AcceptFollowerResponse{}, admit(tx, tx.Caller().User, req.UserId)
@@ -209,9 +209,9 @@ func decline(tx *entity.Tx, req *pb.DeclineFollowerRequest) (*pb.DeclineFollower
 	if err := requireOwn(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	if door := doors.Edit(tx, doorKey(tx, req.UserId)); heard(door) {
-		door.Quiet, door.Refused = true, true
-		putDoor(tx, req.UserId, door)
+	if access := accessRows.Edit(tx, accessKey(tx, req.UserId)); isRequestVisible(access) {
+		access.Quiet, access.Refused = true, true
+		putAccess(tx, req.UserId, access)
 	}
 	return &pb.DeclineFollowerResponse{}, nil
 }
@@ -220,11 +220,11 @@ func remove(tx *entity.Tx, req *pb.RemoveFollowerRequest) (*pb.RemoveFollowerRes
 	if err := requireOwn(tx, req.UserId); err != nil {
 		return nil, err
 	}
-	followed := exclude(tx, req.UserId)
+	followed := dropFollower(tx, req.UserId)
 	if conversation.MarkExpelled(tx, req.UserId); followed {
-		door := doors.Edit(tx, doorKey(tx, req.UserId))
-		door.Refused = true
-		putDoor(tx, req.UserId, door)
+		access := accessRows.Edit(tx, accessKey(tx, req.UserId))
+		access.Refused = true
+		putAccess(tx, req.UserId, access)
 	}
 	return &pb.RemoveFollowerResponse{}, nil
 }
@@ -241,14 +241,14 @@ func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 // shut ends what somebody is to this page. If the owner has blocked them, they find what somebody
 // finds who was removed, or whose request is not answered.
 func shut(tx *entity.Tx, req *pb.ShutPageRequest) (*pb.ShutPageResponse, error) {
-	row := shuts.Edit(tx)
+	row := blockCounts.Edit(tx)
 	row.Count++
-	shuts.Put(tx, row)
-	exclude(tx, req.UserId)
+	blockCounts.Put(tx, row)
+	dropFollower(tx, req.UserId)
 	conversation.MarkExpelled(tx, req.UserId)
-	if door := doors.Edit(tx, doorKey(tx, req.UserId)); door.Asked {
-		door.Asked, door.Quiet = req.UserId != tx.Caller().User, true
-		putDoor(tx, req.UserId, door)
+	if access := accessRows.Edit(tx, accessKey(tx, req.UserId)); access.Asked {
+		access.Asked, access.Quiet = req.UserId != tx.Caller().User, true
+		putAccess(tx, req.UserId, access)
 	}
 	return &pb.ShutPageResponse{}, nil
 }
@@ -260,9 +260,9 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if owner == "" {
 		return nil
 	}
-	if doorKey(tx, owner).User == req.User {
-		doors.DeleteAll(tx, nil)
-		asking.DeleteAll(tx, nil)
+	if accessKey(tx, owner).User == req.User {
+		accessRows.DeleteAll(tx, nil)
+		pendingFollowers.DeleteAll(tx, nil)
 	}
 	changed(tx)
 	return nil

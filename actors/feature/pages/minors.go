@@ -7,8 +7,8 @@ import (
 	"kith/actors/user"
 )
 
-// reviewedAtOnce is the number of people whom one Step looks at.
-const reviewedAtOnce = 50
+// reviewBatch is the number of people whom one Step looks at.
+const reviewBatch = 50
 
 func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if !changed.Rejudged {
@@ -31,7 +31,7 @@ func ownPage(tx *entity.Tx) (page entity.Ref, has bool) {
 
 // reviewFollowers runs on the page. It names some of those who ask, and after the last one the followers.
 func reviewFollowers(tx *entity.Tx, req *pb.ReviewFollowersRequest) (*pb.ReviewFollowersResponse, error) {
-	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	owner := conversation.Of(tx).GetPageOf()
 	if err != nil || owner == "" {
 		return &pb.ReviewFollowersResponse{}, err
@@ -41,7 +41,7 @@ func reviewFollowers(tx *entity.Tx, req *pb.ReviewFollowersRequest) (*pb.ReviewF
 	if req.Followers {
 		people, next.Cursor = conversation.MembersAfter(tx, after, limit)
 	} else {
-		people, next.Cursor = user.TakePeople(asking.ScanAfter(tx, nil, pb.AskingFollowerKey{User: after}), limit, func(k pb.AskingFollowerKey) uint64 { return k.User })
+		people, next.Cursor = user.TakePeople(pendingFollowers.ScanAfter(tx, nil, pb.AskingFollowerKey{User: after}), limit, func(k pb.AskingFollowerKey) uint64 { return k.User })
 		next.Followers = next.Cursor == ""
 	}
 	user.Recheck(tx, entity.User(tx.Self().Tenant, owner), people)
@@ -53,7 +53,7 @@ func reviewFollowers(tx *entity.Tx, req *pb.ReviewFollowersRequest) (*pb.ReviewF
 
 // reviewFollowed names some of the people whom the user follows.
 func reviewFollowed(tx *entity.Tx, req *pb.ReviewFollowedRequest) (*pb.ReviewFollowedResponse, error) {
-	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	if err != nil {
 		return nil, err
 	}

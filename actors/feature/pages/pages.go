@@ -78,7 +78,7 @@ func requests(v *entity.View, req *pb.ListFollowRequestsRequest) (*pb.ListFollow
 		return nil, err
 	}
 	resp := &pb.ListFollowRequestsResponse{}
-	resp.People, resp.Cursor = entity.TakePage(asking.ScanAfter(v, nil, pb.AskingFollowerKey{User: after}), limit, func(k pb.AskingFollowerKey) uint64 { return k.User })
+	resp.People, resp.Cursor = entity.TakePage(pendingFollowers.ScanAfter(v, nil, pb.AskingFollowerKey{User: after}), limit, func(k pb.AskingFollowerKey) uint64 { return k.User })
 	return resp, nil
 }
 
@@ -88,8 +88,8 @@ func get(v *entity.View, _ *pb.GetPageRequest) (*pb.GetPageResponse, error) {
 		resp.ConversationId = v.Self().ID
 		return resp, nil
 	}
-	door, _ := doors.Get(v, doorKey(v, v.Caller().User))
-	resp.Asked = door.GetAsked()
+	access, _ := accessRows.Get(v, accessKey(v, v.Caller().User))
+	resp.Asked = access.GetAsked()
 	return resp, nil
 }
 
@@ -100,7 +100,7 @@ func followers(v *entity.View, req *pb.ListFollowersRequest) (*pb.ListFollowersR
 			return nil, err
 		}
 		if !said.Sees {
-			return nil, hidden()
+			return nil, errHidden()
 		}
 	}
 	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
@@ -114,7 +114,7 @@ func followers(v *entity.View, req *pb.ListFollowersRequest) (*pb.ListFollowersR
 			resp.UserIds = append(resp.UserIds, id)
 		}
 	}
-	resp.UserIds, resp.Cursor = shown(v, req.UserId, resp.UserIds), cursor
+	resp.UserIds, resp.Cursor = filterVisible(v, req.UserId, resp.UserIds), cursor
 	return resp, nil
 }
 
@@ -124,23 +124,23 @@ func followed(v *entity.View, req *pb.ListFollowedRequest) (*pb.ListFollowedResp
 		return nil, err
 	}
 	if !user.May(v, who, pb.Act_SEE_FOLLOWS).Allowed {
-		return nil, hidden()
+		return nil, errHidden()
 	}
 	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
 	}
 	all, cursor := followedAfter(v, after, limit)
-	return &pb.ListFollowedResponse{UserIds: shown(v, req.UserId, all), Cursor: cursor}, nil
+	return &pb.ListFollowedResponse{UserIds: filterVisible(v, req.UserId, all), Cursor: cursor}, nil
 }
 
 func followedAfter(v entity.Viewer, after uint64, limit int) (people []string, cursor string) {
 	return user.TakePeople(user.Followed.ScanAfter(v, nil, pb.FollowedKey{Conversation: after}), limit, func(k pb.FollowedKey) uint64 { return k.Conversation })
 }
 
-// shown returns those in somebody's list whom the caller may see there. A follow says something about
+// filterVisible returns those in somebody's list whom the caller may see there. A follow says something about
 // two people, so both decide.
-func shown(v *entity.View, owner string, list []string) (some []string) {
+func filterVisible(v *entity.View, owner string, list []string) (some []string) {
 	if owner == v.Caller().User {
 		return list
 	}
@@ -161,7 +161,7 @@ func shows(v *entity.View, req *pb.ShowsFollowsRequest) (*pb.ShowsFollowsRespons
 	return &pb.ShowsFollowsResponse{Yes: err == nil && user.May(v, who, pb.Act_SEE_FOLLOWS).Allowed}, nil
 }
 
-func hidden() error {
+func errHidden() error {
 	return entity.Errorf(entity.Denied, "this person does not show you whom they follow and who follows them")
 }
 

@@ -16,14 +16,14 @@ var maxOwn = entity.NewInt("places_per_person", 5, entity.Setting[int]{Unit: "co
 var owned = entity.TableBy[pb.OwnPlaceKey]()
 
 func own(v *entity.View, _ *pb.OwnPlacesRequest) (*pb.OwnPlacesResponse, error) {
-	if err := cmp.Or(user.RequireSelf(v), requireOffered(v), requireFit(v)); err != nil {
+	if err := cmp.Or(user.RequireSelf(v), requireOffered(v), requireEligible(v)); err != nil {
 		return nil, err
 	}
 	return &pb.OwnPlacesResponse{ConversationIds: ownPlaces(v)}, nil
 }
 
-// requireFit returns an error if the user cannot use the map. It leads to strangers, and to where they meet.
-func requireFit(v entity.Viewer) error {
+// requireEligible returns an error if the user cannot use the map. It leads to strangers, and to where they meet.
+func requireEligible(v entity.Viewer) error {
 	if user.IsMinor(v) {
 		return entity.Errorf(entity.Denied, "the map is only for adults")
 	}
@@ -65,28 +65,28 @@ func count(tx *entity.Tx, req *pb.CountPlaceRequest) (*pb.CountPlaceResponse, er
 	switch {
 	case req.Gone:
 		owned.Delete(tx, key)
-	case requireFit(tx) != nil || len(ownPlaces(tx)) >= maxOwn.Of(tx):
-		giveUp(tx, req.ConversationId)
+	case requireEligible(tx) != nil || len(ownPlaces(tx)) >= maxOwn.Of(tx):
+		removePlaces(tx, req.ConversationId)
 	default:
 		owned.Put(tx, key, &pb.OwnPlace{})
 	}
 	return &pb.CountPlaceResponse{}, nil
 }
 
-func giveUp(tx *entity.Tx, conversations ...uint64) {
+func removePlaces(tx *entity.Tx, conversations ...uint64) {
 	for _, id := range conversations {
 		tx.Tell(entity.Conversation(tx.Self().Tenant, id), &pb.SettlePlaceRequest{Unfit: tx.Self().ID})
 	}
 }
 
 func restricted(tx *entity.Tx, _ *pb.UserRestricted) error {
-	giveUp(tx, ownPlaces(tx)...)
+	removePlaces(tx, ownPlaces(tx)...)
 	return nil
 }
 
 func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
 	if user.IsMinor(tx) {
-		giveUp(tx, ownPlaces(tx)...)
+		removePlaces(tx, ownPlaces(tx)...)
 	}
 	return nil
 }

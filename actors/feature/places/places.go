@@ -23,16 +23,16 @@ var Feature = entity.Feature{Name: "places", Parts: []entity.Part{
 	entity.Command(remove),
 	entity.Query(get),
 	entity.Command(settle),
-	entity.After(changed[*pb.GroupChanged]),
-	entity.After(changed[*pb.RoleChanged]),
-	entity.After(changed[*pb.AdminsChanged]),
-	entity.After(changes[*pb.MemberLeft]),
-	entity.After(changes[*pb.MemberRemoved]),
-	entity.After(changes[*pb.SubscriberLeft]),
-	entity.After(changes[*pb.GroupDissolved]),
-	entity.Before(changes[*pb.InviteRequest]), // In a channel no event says that somebody has come.
-	entity.Before(changes[*pb.InviteAllRequest]),
-	entity.Before(changes[*pb.DecideJoinRequestRequest]),
+	entity.After(reviewNow[*pb.GroupChanged]),
+	entity.After(reviewNow[*pb.RoleChanged]),
+	entity.After(reviewNow[*pb.AdminsChanged]),
+	entity.After(reviewLater[*pb.MemberLeft]),
+	entity.After(reviewLater[*pb.MemberRemoved]),
+	entity.After(reviewLater[*pb.SubscriberLeft]),
+	entity.After(reviewLater[*pb.GroupDissolved]),
+	entity.Before(reviewLater[*pb.InviteRequest]), // In a channel no event says that somebody has come.
+	entity.Before(reviewLater[*pb.InviteAllRequest]),
+	entity.Before(reviewLater[*pb.DecideJoinRequestRequest]),
 	entity.Before(joins),
 	entity.Before(forgotten),
 	entity.Verify(pb.Kind_CONVERSATION, check),
@@ -46,13 +46,13 @@ var Feature = entity.Feature{Name: "places", Parts: []entity.Part{
 	entity.After(ageChanged),
 }}
 
-var offered = entity.NewBool("places", false, entity.Setting[bool]{
+var enabled = entity.NewBool("places", false, entity.Setting[bool]{
 	Profiles: map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
 	About:    "lets admins put open groups and channels on the map, where all adults can find them. The web client shows the map only if nearby is true, too."})
 
 const (
-	// furthest bounds how far ahead the end of a place can be. A later time is a mistake, such as microseconds.
-	furthest = 366 * 24 * time.Hour
+	// maxAhead bounds how far ahead the end of a place can be. A later time is a mistake, such as microseconds.
+	maxAhead = 366 * 24 * time.Hour
 	// perDegree is the number of steps to which a degree is rounded. More decimals would only tell which device has made them.
 	perDegree = 1e5
 )
@@ -70,33 +70,33 @@ func put(tx *entity.Tx, req *pb.PutPlaceRequest) (*pb.PutPlaceResponse, error) {
 		return nil, entity.Errorf(entity.Denied, "only admins can put a conversation on the map")
 	case info.JoinRule != pb.JoinRule_OPEN:
 		return nil, entity.Errorf(entity.Denied, "only a group or a channel that anybody may join can be on the map")
-	case showsPast(info):
+	case exposesHistory(info):
 		return nil, entity.Errorf(entity.Denied, "a group can be on the map only if its older messages are hidden from new members")
 	case !pointOf(row).Valid():
 		return nil, entity.Errorf(entity.Invalid, "latitude must be from -90 to 90, and longitude from -180 to 180")
 	case pointOf(row) == geo.Point{}:
 		return nil, entity.Errorf(entity.Invalid, "latitude and longitude are missing")
-	case req.Until != 0 && (req.Until <= tx.Now().UnixMilli() || req.Until > tx.Now().Add(furthest).UnixMilli()):
+	case req.Until != 0 && (req.Until <= tx.Now().UnixMilli() || req.Until > tx.Now().Add(maxAhead).UnixMilli()):
 		return nil, entity.Errorf(entity.Invalid, "a place must end in the future, and within a year")
 	}
 	if err := requireRoom(tx); err != nil {
 		return nil, err
 	}
 	if old, _ := placed.Get(tx); !proto.Equal(old, row) {
-		keep(tx, row)
+		putRow(tx, row)
 		tx.EmitAnonymous(&pb.PlaceChanged{})
 	}
 	return &pb.PutPlaceResponse{}, nil
 }
 
-// showsPast reports whether a stranger who joins a group could read what its members wrote among themselves. The posts
+// exposesHistory reports whether a stranger who joins a group could read what its members wrote among themselves. The posts
 // of a channel are written for whoever comes.
-func showsPast(info *pb.Conversation) bool {
+func exposesHistory(info *pb.Conversation) bool {
 	return info.GetType() == pb.Conversation_GROUP && !info.HistoryHidden
 }
 
 func requireOffered(v entity.Viewer) error {
-	if !offered.Of(v) {
+	if !enabled.Of(v) {
 		return entity.Errorf(entity.Unsupported, "places are not offered here")
 	}
 	return nil
@@ -130,7 +130,7 @@ func remove(tx *entity.Tx, _ *pb.RemovePlaceRequest) (*pb.RemovePlaceResponse, e
 		return nil, err
 	}
 	if placed.Has(tx) {
-		keep(tx, nil)
+		putRow(tx, nil)
 		announce(tx)
 	}
 	return &pb.RemovePlaceResponse{}, nil
@@ -139,7 +139,7 @@ func remove(tx *entity.Tx, _ *pb.RemovePlaceRequest) (*pb.RemovePlaceResponse, e
 // get does not wait for timers and tells, so a place is in no answer from the commit on that ends it.
 func get(v *entity.View, req *pb.GetPlaceRequest) (*pb.GetPlaceResponse, error) {
 	row, ok := placed.Get(v)
-	if !ok || !offered.Of(v) || !holds(v, row) {
+	if !ok || !enabled.Of(v) || !isStillValid(v, row) {
 		return &pb.GetPlaceResponse{}, nil
 	}
 	if _, here := conversation.Member(v, v.Caller().User); !here && requireReader(v) != nil { // As on the map.
@@ -152,11 +152,11 @@ func get(v *entity.View, req *pb.GetPlaceRequest) (*pb.GetPlaceResponse, error) 
 	}}, nil
 }
 
-// holds reports whether a place may stay. A dissolved conversation has no admins.
-func holds(v entity.Viewer, row *pb.Placed) bool {
+// isStillValid reports whether a place may stay. A dissolved conversation has no admins.
+func isStillValid(v entity.Viewer, row *pb.Placed) bool {
 	by, _ := conversation.Member(v, row.UserId)
 	info := conversation.Of(v)
-	return by.GetRole() >= pb.Role_ADMIN && info.GetJoinRule() == pb.JoinRule_OPEN && !showsPast(info) && (row.Until == 0 || row.Until > v.Now().UnixMilli())
+	return by.GetRole() >= pb.Role_ADMIN && info.GetJoinRule() == pb.JoinRule_OPEN && !exposesHistory(info) && (row.Until == 0 || row.Until > v.Now().UnixMilli())
 }
 
 // settle may run early.
@@ -172,13 +172,13 @@ func settle(tx *entity.Tx, req *pb.SettlePlaceRequest) (*pb.SettlePlaceResponse,
 func review(tx *entity.Tx, unfit uint64) {
 	switch row, ok := placed.Get(tx); {
 	case !ok:
-	case !holds(tx, row) || userOf(tx, row).ID == unfit:
-		keep(tx, nil)
+	case !isStillValid(tx, row) || userOf(tx, row).ID == unfit:
+		putRow(tx, nil)
 		announce(tx)
 	default:
 		row = row.CloneVT()
 		row.Rank = rankOf(conversation.Of(tx).Members)
-		keep(tx, row)
+		putRow(tx, row)
 	}
 }
 
@@ -188,8 +188,8 @@ func announce(tx *entity.Tx) {
 	}
 }
 
-// keep stores the row, or deletes it for nil. It tells districts and users what is new to them, and sets the timer.
-func keep(tx *entity.Tx, row *pb.Placed) {
+// putRow stores the row, or deletes it for nil. It tells districts and users what is new to them, and sets the timer.
+func putRow(tx *entity.Tx, row *pb.Placed) {
 	old, _ := placed.Get(tx)
 	if old.GetUserId() != row.GetUserId() {
 		tellUser(tx, old, true)
@@ -213,14 +213,14 @@ func keep(tx *entity.Tx, row *pb.Placed) {
 	}
 }
 
-// changed runs after an event that is emitted when the rows have changed.
-func changed[E entity.Message](tx *entity.Tx, _ E) error {
+// reviewNow runs after an event that is emitted when the rows have changed.
+func reviewNow[E entity.Message](tx *entity.Tx, _ E) error {
 	review(tx, 0)
 	return nil
 }
 
-// changes runs before the rows change, so it leaves the work to the next Step.
-func changes[M entity.Message](tx *entity.Tx, _ M) error {
+// reviewLater runs before the rows change, so it leaves the work to the next Step.
+func reviewLater[M entity.Message](tx *entity.Tx, _ M) error {
 	if placed.Has(tx) {
 		tx.Continue(&pb.SettlePlaceRequest{})
 	}
@@ -254,7 +254,7 @@ func check(v *entity.View, report func(string)) {
 	if conversation.Of(v).GetJoinRule() != pb.JoinRule_OPEN {
 		report("it is on the map, and not open")
 	}
-	if showsPast(conversation.Of(v)) {
+	if exposesHistory(conversation.Of(v)) {
 		report("it is on the map, and shows its history to new members")
 	}
 	if by, _ := conversation.Member(v, row.UserId); by == nil {

@@ -152,10 +152,10 @@ func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) 
 		return nil, err
 	}
 	tally := tallies.Edit(tx, pb.PollTallyKey{Seq: req.Seq})
-	if over(poll, tally.Result, tx.Now()) {
+	if isClosed(poll, tally.Result, tx.Now()) {
 		return nil, entity.Errorf(entity.Expired, "the poll is closed")
 	}
-	chosen, err := choice(poll, req.Options)
+	chosen, err := validateChoice(poll, req.Options)
 	if err != nil {
 		return nil, err
 	}
@@ -180,8 +180,8 @@ func vote(tx *entity.Tx, req *pb.PollVoteRequest) (*pb.PollVoteResponse, error) 
 	return &pb.PollVoteResponse{Seq: tally.Seq}, nil
 }
 
-// choice checks the options of a vote and returns them in ascending order.
-func choice(poll *pb.Poll, options []uint32) ([]uint32, error) {
+// validateChoice checks the options of a vote and returns them in ascending order.
+func validateChoice(poll *pb.Poll, options []uint32) ([]uint32, error) {
 	if !poll.Multiple && len(options) > 1 {
 		return nil, entity.Errorf(entity.Invalid, "this poll allows a vote for only one option")
 	}
@@ -208,8 +208,8 @@ func count(r *pb.PollResult, options []uint32, by int) {
 	}
 }
 
-// over reports whether the poll is closed. The timer may run later than the closing time.
-func over(poll *pb.Poll, r *pb.PollResult, now time.Time) bool {
+// isClosed reports whether the poll is closed. The timer may run later than the closing time.
+func isClosed(poll *pb.Poll, r *pb.PollResult, now time.Time) bool {
 	return r.GetClosed() || poll.ClosesAt != 0 && now.UnixMilli() >= poll.ClosesAt
 }
 
@@ -244,7 +244,7 @@ func timeOut(tx *entity.Tx, req *pb.PollTimeOutRequest) (*pb.PollTimeOutResponse
 	switch {
 	case !ok || tally.Result.Closed:
 		return &pb.PollTimeOutResponse{}, nil
-	case !over(poll, tally.Result, tx.Now()):
+	case !isClosed(poll, tally.Result, tx.Now()):
 		tx.TellAt(timer(req.Seq), time.UnixMilli(poll.ClosesAt), req) // The timer ran too early.
 		return &pb.PollTimeOutResponse{}, nil
 	}

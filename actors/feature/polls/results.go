@@ -55,7 +55,7 @@ func show(v *entity.View, me *pb.Member, reach entity.ReadScope, seq uint64, pol
 	tally, _ := tallies.Get(v, pb.PollTallyKey{Seq: seq})
 	if me.Role != pb.Role_ROLE_UNSPECIFIED || reach.Covers(tally.Seq) {
 		item.Result = tally.Result.CloneVT()
-		item.Result.Closed = over(poll, tally.Result, v.Now())
+		item.Result.Closed = isClosed(poll, tally.Result, v.Now())
 	}
 	if voted || item.Result.GetClosed() {
 		item.Solution = poll.Quiz

@@ -24,8 +24,8 @@ const (
 	maxSpellings = 2 * maxHashtags
 	// maxTagBytes is how much of a hashtag counts. Each mark of a post may cover its whole text, and to normalise that is slow.
 	maxTagBytes = 128
-	// untaggedAtOnce is the number of posts that one Step takes out of their lists.
-	untaggedAtOnce = 20
+	// untagBatch is the number of posts that one Step takes out of their lists.
+	untagBatch = 20
 )
 
 var (
@@ -91,7 +91,7 @@ func retag(tx *entity.Tx, seq uint64, c *pb.Content) error {
 }
 
 func untagPage(tx *entity.Tx, req *pb.UntagPageRequest) (*pb.UntagPageResponse, error) {
-	left := untaggedAtOnce
+	left := untagBatch
 	for key := range tags.ScanRange(tx, pb.PostTagsKey{Seq: req.From}, pb.PostTagsKey{Seq: req.Through + 1}) {
 		if left--; left < 0 {
 			tx.Continue(&pb.UntagPageRequest{From: key.Seq, Through: req.Through})

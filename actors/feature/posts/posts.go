@@ -40,13 +40,13 @@ var Feature = entity.Feature{Name: "posts", Parts: []entity.Part{
 }}
 
 const (
-	// usualPage and maxPage are numbers of posts: a few screens, and as many threads as one query should ask.
-	usualPage = 20
-	maxPage   = 50
-	// lookedAtOnce bounds the posts that one query looks at to find those for its reader.
-	lookedAtOnce = 200
+	// defaultPage and maxPage are numbers of posts: a few screens, and as many threads as one query should ask.
+	defaultPage = 20
+	maxPage     = 50
+	// scanBatch bounds the posts that one query looks at to find those for its reader.
+	scanBatch = 200
 	// If none of them is, it passes so many more seqs, which takes about as long.
-	passedSeqs = 2000
+	maxSkippedSeqs = 2000
 )
 
 func ofPerson(v *entity.View, req *pb.PostsOfPersonRequest) (*pb.ListPostsResponse, error) {
@@ -54,7 +54,7 @@ func ofPerson(v *entity.View, req *pb.PostsOfPersonRequest) (*pb.ListPostsRespon
 }
 
 func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, error) {
-	before, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, usualPage), maxPage))
+	before, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, defaultPage), maxPage))
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func list(v *entity.View, req *pb.ListPostsRequest) (*pb.ListPostsResponse, erro
 	}
 	before = min(cmp.Or(before, math.MaxUint64), v.Head().Seq+1)
 	if req.Hashtag == "" {
-		fill(v, reader, resp, candidates(v, reader.Member() != nil, before), limit, lookedAtOnce)
+		fill(v, reader, resp, candidates(v, reader.Member() != nil, before), limit, scanBatch)
 		if run, ok := entity.SplitCursor(resp.Cursor, 1); ok && len(resp.Posts) == 0 {
 			v.Unlimited(func() { fillAfterRun(v, reader, resp, run[0], limit) })
 		}
@@ -96,16 +96,16 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 
 // fillAfterRun is fill for a page that has met only posts that are not for its reader, up to a seq. Anybody can write thousands of those.
 func fillAfterRun(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, before uint64, limit int) {
-	sieve, from := conversation.NewPostFilter(v), before-min(before, passedSeqs)
+	sieve, from := conversation.NewPostFilter(v), before-min(before, maxSkippedSeqs)
 	resp.Cursor = ""
 	v.ScanRawMessages(before, func(seq uint64, author uint32, body []byte) bool {
 		switch {
-		case seq < from || sieve.ClassCount() == lookedAtOnce:
+		case seq < from || sieve.ClassCount() == scanBatch:
 			resp.Cursor = entity.Cursor(seq + 1)
 		case sieve.Hides(seq, author) || isRevoked(body):
 			return true
 		default:
-			fill(v, reader, resp, candidates(v, reader.Member() != nil, seq+1), limit, lookedAtOnce)
+			fill(v, reader, resp, candidates(v, reader.Member() != nil, seq+1), limit, scanBatch)
 		}
 		return false
 	})

@@ -17,12 +17,12 @@ import (
 // and the largest of those that are kept tells how many there are in all.
 
 const (
-	// keptViewers is the number of those hashes. 512: a row of 2 KB, and an error of about 4.4 % above that number.
-	keptViewers = 512
-	// leastViews is the smallest number of views that is shown. Members know each other, and could tell who that was.
-	leastViews = 5
-	// viewedAtOnce bounds the posts of one request: a page.
-	viewedAtOnce = usualPage
+	// sketchSize is the number of those hashes. 512: a row of 2 KB, and an error of about 4.4 % above that number.
+	sketchSize = 512
+	// minViews is the smallest number of views that is shown. Members know each other, and could tell who that was.
+	minViews = 5
+	// maxViewedPerCall bounds the posts of one request: a page.
+	maxViewedPerCall = defaultPage
 )
 
 var viewers = entity.TableBy[pb.PostViewersKey]()
@@ -30,8 +30,8 @@ var viewers = entity.TableBy[pb.PostViewersKey]()
 // view has no request id and emits no event: both would say who has read what.
 func view(tx *entity.Tx, req *pb.ViewPostsRequest) (*pb.ViewPostsResponse, error) {
 	resp, reader := &pb.ViewPostsResponse{}, conversation.NewReader(tx, tx.Caller())
-	if len(req.Seqs) > viewedAtOnce {
-		return nil, entity.Errorf(entity.TooLarge, "a request can list at most %d posts", viewedAtOnce)
+	if len(req.Seqs) > maxViewedPerCall {
+		return nil, entity.Errorf(entity.TooLarge, "a request can list at most %d posts", maxViewedPerCall)
 	}
 	if !conversation.HasPosts(tx) || reader.Member() == nil && !reader.CanVisit() {
 		return resp, nil
@@ -73,24 +73,24 @@ func viewer(v *entity.View, _ *pb.PostViewerRequest) (*pb.PostViewerResponse, er
 // addViewer reports whether the row has changed.
 func addViewer(row *pb.PostViewers, hash uint32) bool {
 	i, known := slices.BinarySearch(row.Least, hash)
-	if known || i == keptViewers {
+	if known || i == sketchSize {
 		return false
 	}
-	row.Least = slices.Insert(row.Least, i, hash)[:min(len(row.Least)+1, keptViewers)]
+	row.Least = slices.Insert(row.Least, i, hash)[:min(len(row.Least)+1, sketchSize)]
 	return true
 }
 
 func viewsOf(v *entity.View, seq uint64) uint32 {
 	row, _ := viewers.Get(v, pb.PostViewersKey{Seq: seq})
-	if n := countViewers(row.GetLeast()); n >= leastViews {
+	if n := countViewers(row.GetLeast()); n >= minViews {
 		return n
 	}
 	return 0
 }
 
 func countViewers(least []uint32) uint32 {
-	if len(least) < keptViewers {
+	if len(least) < sketchSize {
 		return uint32(len(least))
 	}
-	return uint32(max(keptViewers, (keptViewers-1)*math.MaxUint32/uint64(least[keptViewers-1])))
+	return uint32(max(sketchSize, (sketchSize-1)*math.MaxUint32/uint64(least[sketchSize-1])))
 }

@@ -7,7 +7,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestViewsAreExactUpTo500AndThenNearAndNeverFall(t *testing.T) {
+func TestViews_ExactTo500ThenApproximateAndMonotonic(t *testing.T) {
 	rng, row, last := rand.New(rand.NewPCG(1, 2)), &pb.PostViewers{}, uint32(0)
 	for readers := uint32(1); readers <= 100_000; readers++ {
 		hash := rng.Uint32()
@@ -20,7 +20,7 @@ func TestViewsAreExactUpTo500AndThenNearAndNeverFall(t *testing.T) {
 		}
 		last = got
 	}
-	if len(row.Least) != keptViewers {
-		t.Errorf("the row has %d hashes, want %d", len(row.Least), keptViewers)
+	if len(row.Least) != sketchSize {
+		t.Errorf("the row has %d hashes, want %d", len(row.Least), sketchSize)
 	}
 }

@@ -24,7 +24,7 @@ func claim(tx *entity.Tx, req *pb.ClaimNameRequest) (*pb.ClaimNameResponse, erro
 	}
 	me := tx.Caller().User
 	switch owner, ok := owners.Get(tx); {
-	case ok && owner.UserId != me && !lapsed(tx, owner):
+	case ok && owner.UserId != me && !holdExpired(tx, owner):
 		return nil, entity.Errorf(entity.Conflict, "the username %s is taken", req.Username)
 	case !ok || owner.Until != 0:
 		owners.Put(tx, &pb.NameOwner{UserId: me, At: tx.Now().UnixMilli()})
@@ -41,13 +41,13 @@ func signUp(tx *entity.Tx, req *pb.SignUpByNameRequest) (*pb.SignUpByNameRespons
 	return &pb.SignUpByNameResponse{}, nil
 }
 
-// heldFor is how long somebody can take back a username that they have given up. 30 min, as in Telegram.
-const heldFor = 30 * time.Minute
+// usernameHold is how long somebody can take back a username that they have given up. 30 min, as in Telegram.
+const usernameHold = 30 * time.Minute
 
-// lapsed reports whether a username was given up long enough ago, or when the clock was ahead.
-func lapsed(tx *entity.Tx, owner *pb.NameOwner) bool {
+// holdExpired reports whether a username was given up long enough ago, or when the clock was ahead.
+func holdExpired(tx *entity.Tx, owner *pb.NameOwner) bool {
 	left := time.UnixMilli(owner.Until).Sub(tx.Now())
-	return owner.Until != 0 && (left <= 0 || left > heldFor)
+	return owner.Until != 0 && (left <= 0 || left > usernameHold)
 }
 
 // drop runs on the entity of the username.
@@ -67,7 +67,7 @@ func release(tx *entity.Tx, told *pb.UnnamedRequest) error {
 	if owner.UserId != tx.Caller().User || owner.Until != 0 {
 		return entity.Errorf(entity.NotFound, "the username %s is not yours", told.Username)
 	}
-	owner.Until = tx.Now().Add(heldFor).UnixMilli()
+	owner.Until = tx.Now().Add(usernameHold).UnixMilli()
 	owners.Put(tx, owner)
 	tx.Tell(tx.Caller().Ref(), told)
 	return nil
@@ -79,15 +79,15 @@ func find(v *entity.View, req *pb.FindNameRequest) (*pb.FindNameResponse, error)
 		return nil, err
 	}
 	owner, ok := owners.Get(v)
-	if !ok || owner.Until != 0 || sheltered(v, owner.UserId) {
+	if !ok || owner.Until != 0 || isProtectedMinor(v, owner.UserId) {
 		return nil, entity.Errorf(entity.NotFound, "nobody has the username %s", req.Username)
 	}
 	return &pb.FindNameResponse{UserId: owner.UserId}, nil
 }
 
-// sheltered reports whether somebody is a minor, and the caller an adult whom they do not know.
+// isProtectedMinor reports whether somebody is a minor, and the caller an adult whom they do not know.
 // Whoever cannot answer may be such a minor, and the caller such an adult.
-func sheltered(v *entity.View, userID string) bool {
+func isProtectedMinor(v *entity.View, userID string) bool {
 	if v.Caller().User == "" { // The server itself asks, for a sign-in or an operator.
 		return false
 	}
@@ -110,7 +110,7 @@ func named(tx *entity.Tx, req *pb.NamedRequest) (*pb.NamedResponse, error) {
 	}
 	if old != "" && !strings.EqualFold(old, req.Username) {
 		tx.Tell(entity.Name(tx.Self().Tenant, old), &pb.ReplaceNameRequest{Username: old})
-		gaveUp(tx, old)
+		recordFormerName(tx, old)
 	}
 	p.Username = req.Username
 	user.Profiles.Put(tx, p)
@@ -128,15 +128,15 @@ func unnamed(tx *entity.Tx, req *pb.UnnamedRequest) (*pb.UnnamedResponse, error)
 	if req.Replaced { // They have returned to it meanwhile, and it is still held for them.
 		tx.Tell(entity.Name(tx.Self().Tenant, p.Username), &pb.ClaimNameRequest{Username: p.Username})
 	}
-	gaveUp(tx, p.Username)
+	recordFormerName(tx, p.Username)
 	p.Username = ""
 	user.Profiles.Put(tx, p)
 	tx.Emit(&pb.ProfileChanged{})
 	return &pb.UnnamedResponse{}, nil
 }
 
-// gaveUp notes an earlier username, whose entity still knows the user for a while.
-func gaveUp(tx *entity.Tx, username string) {
+// recordFormerName notes an earlier username, whose entity still knows the user for a while.
+func recordFormerName(tx *entity.Tx, username string) {
 	user.AddDataLocation(tx, entity.Name(tx.Self().Tenant, username))
 	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_USERNAME_CHANGED, Detail: username})
 }

@@ -26,11 +26,11 @@ const (
 	collapseKeyBytes = 12
 )
 
-// sights has what the user sees of conversations, by their ids. It has nil for one that they are not in.
-type sights map[uint64]*pb.PushPeekResponse
+// conversationViews has what the user sees of conversations, by their ids. It has nil for one that they are not in.
+type conversationViews map[uint64]*pb.PushPeekResponse
 
-// look asks each conversation once for what some notices need.
-func look(v entity.Viewer, notices []*pb.PushNotice) sights {
+// loadViews asks each conversation once for what some notices need.
+func loadViews(v entity.Viewer, notices []*pb.PushNotice) conversationViews {
 	var asks []*pb.PushPeekRequest
 	for _, n := range notices {
 		if isInvitation(n) {
@@ -53,7 +53,7 @@ func look(v entity.Viewer, notices []*pb.PushNotice) sights {
 			}
 		}
 	}
-	seen := sights{}
+	seen := conversationViews{}
 	for i, a := range entity.AskAll[*pb.PushPeekResponse](v, asks) {
 		seen[asks[i].ConversationId] = a.Reply
 	}
@@ -62,9 +62,9 @@ func look(v entity.Viewer, notices []*pb.PushNotice) sights {
 
 // A task is what has to be sent for a notice. The zero task is nothing.
 type task struct {
-	show     *pb.PushPeekResponse_Message
-	takeBack bool
-	phrase   string // for platforms that can only replace what is taken back
+	show    *pb.PushPeekResponse_Message
+	retract bool
+	phrase  string // for platforms that can only replace what is taken back
 }
 
 // decide compares what a device was sent with what the user can read now.
@@ -78,12 +78,12 @@ func decide(v entity.Viewer, d device, n *pb.PushNotice, seen *pb.PushPeekRespon
 	switch {
 	case n.Shown == 0 && !n.Tried:
 	case isGone(n, seen) || noticeOf(v, n).GetWithdrawn():
-		return task{takeBack: true, phrase: deletedMessage}
+		return task{retract: true, phrase: deletedMessage}
 	case seen != nil && n.Shown != 0 && hasRead(v, n, seen):
 		// Browsers end a subscription whose pushes often show nothing.
-		return task{takeBack: d.token.Provider != pb.PushAddress_WEB_PUSH || isOutdated(v, n, seen)}
-	case isOutdated(v, n, seen) || saysMore(n, previewOf(v, seen)):
-		return task{takeBack: true, phrase: newMessage}
+		return task{retract: d.token.Provider != pb.PushAddress_WEB_PUSH || isOutdated(v, n, seen)}
+	case isOutdated(v, n, seen) || exceedsPreview(n, previewOf(v, seen)):
+		return task{retract: true, phrase: newMessage}
 	}
 	return task{}
 }
@@ -129,7 +129,7 @@ func mayShow(n *pb.PushNotice) (seqs []uint64) {
 // choose returns the latest message of a notice of which the user wants to be notified now, or nil.
 func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.PushPeekResponse_Message {
 	row := noticeOf(v, n)
-	if seen == nil && !outlasts(row) || n.After >= n.Through || len(user.Requirements(v)) > 0 {
+	if seen == nil && !survivesDeletion(row) || n.After >= n.Through || len(user.Requirements(v)) > 0 {
 		return nil
 	}
 	if n.Reminder { // The user has asked for it, so a mute does not hold it back.
@@ -139,7 +139,7 @@ func choose(v entity.Viewer, n *pb.PushNotice, seen *pb.PushPeekResponse) *pb.Pu
 		return &pb.PushPeekResponse_Message{Phrase: reminder}
 	}
 	if n.Post != 0 {
-		if phrase := activityPhrase(v, row, n.OwedAt); phrase != "" && (!isGone(n, seen) || outlasts(row)) {
+		if phrase := activityPhrase(v, row, n.OwedAt); phrase != "" && (!isGone(n, seen) || survivesDeletion(row)) {
 			return &pb.PushPeekResponse_Message{Phrase: phrase}
 		}
 		return nil
@@ -181,15 +181,15 @@ func compose(v *entity.View, req *pb.ComposePushRequest) (*pb.ComposePushRespons
 	}
 	s, _ := settings.Get(v)
 	resp := &pb.ComposePushResponse{Notice: n, TokenTurn: d.token.Turn, Target: d.target()}
-	seen, address := look(v, []*pb.PushNotice{n})[n.ConversationId], open(v, d.id, d.token.Sealed)
+	seen, address := loadViews(v, []*pb.PushNotice{n})[n.ConversationId], open(v, d.id, d.token.Sealed)
 	out := &pb.PushNotification{Tag: tag(n), ConversationId: n.ConversationId, Post: postOf(n)}
 	switch todo := decide(v, d, n, seen); {
-	case address == nil || todo.show == nil && !todo.takeBack:
+	case address == nil || todo.show == nil && !todo.retract:
 		return resp, nil
 	case todo.show != nil:
 		out.Type, out.Seq, n.Edited, n.Preview = "show", todo.show.Seq, todo.show.Edited, previewOf(v, seen) // n is a copy.
 		out.Silent = n.Post == 0 && out.Seq == n.Shown || until(v, n.SilentUntil) > 0
-		out.Title, out.Body, resp.Phrase = wording(v, n.ConversationId, seen, todo.show, n.Preview)
+		out.Title, out.Body, resp.Phrase = notificationText(v, n.ConversationId, seen, todo.show, n.Preview)
 		resp.LifeSeconds = todo.show.LifeSeconds
 	default:
 		if out.Type = "take_back"; n.Post == 0 {
@@ -221,8 +221,8 @@ func tag(n *pb.PushNotice) string {
 	return fmt.Sprintf("c:%d", n.ConversationId)
 }
 
-// wording says as much of a message as the user allows. The phrase ends the body.
-func wording(v *entity.View, id uint64, seen *pb.PushPeekResponse, m *pb.PushPeekResponse_Message, preview pb.PushSettings_Preview) (title, body, phrase string) {
+// notificationText says as much of a message as the user allows. The phrase ends the body.
+func notificationText(v *entity.View, id uint64, seen *pb.PushPeekResponse, m *pb.PushPeekResponse_Message, preview pb.PushSettings_Preview) (title, body, phrase string) {
 	if preview == pb.PushSettings_NOTHING {
 		return "", "", newMessage
 	}

@@ -28,13 +28,13 @@ const (
 	// maxTextChars bounds the text in a notification: more than a lock screen shows, and with two names
 	// less than the 4 KB that providers accept.
 	maxTextChars = 200
-	// recallLasts is how long the gateway has to take back the mentions of a deleted message.
-	recallLasts = time.Hour
+	// retractionTTL is how long the gateway has to take back the mentions of a deleted message.
+	retractionTTL = time.Hour
 )
 
 // receivers saves those a command who have no token, or have read everything. The others decide for themselves.
 func receivers(v *entity.View, req *pb.PushReceiversRequest) (*pb.PushReceiversResponse, error) {
-	users, cursor := concerned(v, req)
+	users, cursor := recipientPage(v, req)
 	asks := make([]*pb.PushReachableRequest, len(users))
 	for i, number := range users {
 		asks[i] = &pb.PushReachableRequest{User: number}
@@ -52,9 +52,9 @@ func receivers(v *entity.View, req *pb.PushReceiversRequest) (*pb.PushReceiversR
 	return resp, nil
 }
 
-// concerned returns a page of user numbers: of all members or, in a large conversation, of those who were mentioned or want
+// recipientPage returns a page of user numbers: of all members or, in a large conversation, of those who were mentioned or want
 // everything.
-func concerned(v *entity.View, req *pb.PushReceiversRequest) (users []uint64, cursor uint64) {
+func recipientPage(v *entity.View, req *pb.PushReceiversRequest) (users []uint64, cursor uint64) {
 	add := func(number uint64) (more bool) {
 		if users = append(users, number); len(users) == receiversPage {
 			cursor = number
@@ -69,7 +69,7 @@ func concerned(v *entity.View, req *pb.PushReceiversRequest) (users []uint64, cu
 		}
 		return users, cursor
 	}
-	for key := range everything.ScanAfter(v, nil, pb.PushEverythingKey{User: req.Cursor}) {
+	for key := range notifyAll.ScanAfter(v, nil, pb.PushEverythingKey{User: req.Cursor}) {
 		if !add(key.User) {
 			break
 		}
@@ -119,22 +119,26 @@ func withLatest(earlier, later []uint32) []uint32 {
 }
 
 // editing notes whom a message has mentioned, because the edit may take that out.
-func editing(tx *entity.Tx, req *pb.EditRequest) error { return recall(tx, max(1, req.Seq), req.Seq) }
-
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error { return recall(tx, gone.Seq, gone.Seq) }
-
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
-	return recall(tx, max(1, gone.From), gone.Through)
+func editing(tx *entity.Tx, req *pb.EditRequest) error {
+	return recordRetraction(tx, max(1, req.Seq), req.Seq)
 }
 
-// recall notes whom deleted messages of a large conversation have mentioned, before their rows go.
-func recall(tx *entity.Tx, from, through uint64) error {
+func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+	return recordRetraction(tx, gone.Seq, gone.Seq)
+}
+
+func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+	return recordRetraction(tx, max(1, gone.From), gone.Through)
+}
+
+// recordRetraction notes whom deleted messages of a large conversation have mentioned, before their rows go.
+func recordRetraction(tx *entity.Tx, from, through uint64) error {
 	if !conversation.Of(tx).GetLarge() {
 		return nil
 	}
 	if members := mentionedIn(tx, from-1, through); len(members) > 0 {
 		old, _ := recalled.Get(tx)
-		recalled.Put(tx, &pb.PushRecalled{Members: withLatest(old.GetMembers(), members), EndsAt: tx.Now().Add(recallLasts).UnixMilli()})
+		recalled.Put(tx, &pb.PushRecalled{Members: withLatest(old.GetMembers(), members), EndsAt: tx.Now().Add(retractionTTL).UnixMilli()})
 	}
 	return nil
 }
@@ -219,11 +223,11 @@ func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse
 
 // hearsOf reports whether a member is among those whom the deletion of a message concerns.
 func hearsOf(v *entity.View, me *pb.Member, seq uint64) bool {
-	return !conversation.Of(v).Large || wantsEverything(v) || slices.Contains(mentionedIn(v, max(seq, 1)-1, seq), me.Number)
+	return !conversation.Of(v).Large || notifiesAll(v) || slices.Contains(mentionedIn(v, max(seq, 1)-1, seq), me.Number)
 }
 
-func wantsEverything(v *entity.View) bool {
-	return everything.Has(v, pb.PushEverythingKey{User: v.Caller().Number})
+func notifiesAll(v *entity.View) bool {
+	return notifyAll.Has(v, pb.PushEverythingKey{User: v.Caller().Number})
 }
 
 // candidates returns the messages in a range of which a member may be notified.
@@ -238,7 +242,7 @@ func candidates(v *entity.View, me *pb.Member, reach entity.ReadScope, after, th
 		if who := conversation.Originator(v, e); who != e.By {
 			next.Asker = who
 		} else if who == "" && !sent.System { // Its author cannot be blocked, so it passes no mute, and no block of whoever has put the reader here.
-			if next.Asker, next.Mentions = conversation.Name(v, me.AddedBy), false; me.Added && next.Asker == "" && !wantsEverything(v) {
+			if next.Asker, next.Mentions = conversation.Name(v, me.AddedBy), false; me.Added && next.Asker == "" && !notifiesAll(v) {
 				return // They were erased, and the block with them.
 			}
 		}
@@ -246,7 +250,7 @@ func candidates(v *entity.View, me *pb.Member, reach entity.ReadScope, after, th
 			return m.By == next.By && m.Asker == next.Asker && m.Mentions == next.Mentions
 		}) {
 			next.Text, next.Phrase = preview(sent.Content)
-			next.LifeSeconds = lifeOf(v, me, e, sent.Content.GetLive())
+			next.LifeSeconds = ttlOf(v, me, e, sent.Content.GetLive())
 			all = append(all, next)
 		}
 	}
@@ -262,7 +266,7 @@ func candidates(v *entity.View, me *pb.Member, reach entity.ReadScope, after, th
 			add(seq, true)
 		}
 	})
-	if left := maxScanned; !large || wantsEverything(v) {
+	if left := maxScanned; !large || notifiesAll(v) {
 		v.MessagesBefore(min(through, v.Head().Seq)+1, func(e *entity.Event) bool {
 			if left--; e.Seq > after && !slices.Contains(mentioning, e.Seq) {
 				add(e.Seq, false)
@@ -274,11 +278,11 @@ func candidates(v *entity.View, me *pb.Member, reach entity.ReadScope, after, th
 	return all
 }
 
-// leastLife is how long the notification of a live location is worth delivering at least.
-const leastLife = time.Minute
+// minTTL is how long the notification of a live location is worth delivering at least.
+const minTTL = time.Minute
 
-// lifeOf returns the seconds until a live location ends. It is 0 for other messages, and if the notification also stands for earlier ones.
-func lifeOf(v *entity.View, me *pb.Member, e *entity.Event, live *pb.LiveLocation) uint32 {
+// ttlOf returns the seconds until a live location ends. It is 0 for other messages, and if the notification also stands for earlier ones.
+func ttlOf(v *entity.View, me *pb.Member, e *entity.Event, live *pb.LiveLocation) uint32 {
 	alone := live != nil
 	if alone {
 		v.MessagesBefore(e.Seq, func(earlier *entity.Event) bool {
@@ -290,7 +294,7 @@ func lifeOf(v *entity.View, me *pb.Member, e *entity.Event, live *pb.LiveLocatio
 		return 0
 	}
 	left := v.EventTime(e).Add(time.Duration(live.Seconds) * time.Second).Sub(v.Now())
-	return uint32(max(left, leastLife) / time.Second)
+	return uint32(max(left, minTTL) / time.Second)
 }
 
 // preview returns the beginning of a message's text or, if it has none that may stay on a screen, what it is.

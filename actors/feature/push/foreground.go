@@ -11,11 +11,11 @@ import (
 	"kith/actors/user"
 )
 
-var attention = entity.OneRow[pb.PushAttention]()
+var foreground = entity.OneRow[pb.PushAttention]()
 
-// attentionLasts is how long a device counts as being in the foreground after it has said so. It is also the
+// foregroundTTL is how long a device counts as being in the foreground after it has said so. It is also the
 // longest delay of a push if the device then loses its network unnoticed.
-const attentionLasts = time.Minute
+const foregroundTTL = time.Minute
 
 // setForeground writes nothing for a user without tokens.
 func setForeground(tx *entity.Tx, req *pb.SetForegroundRequest) (*pb.SetForegroundResponse, error) {
@@ -23,20 +23,20 @@ func setForeground(tx *entity.Tx, req *pb.SetForegroundRequest) (*pb.SetForegrou
 		return nil, err
 	}
 	all, me := devices(tx), tx.Caller().Device
-	old, _ := attention.Get(tx)
+	old, _ := foreground.Get(tx)
 	switch {
 	case req.Foreground && len(all) > 0:
-		attention.Put(tx, &pb.PushAttention{Device: me, Until: tx.Now().Add(attentionLasts).UnixMilli()})
+		foreground.Put(tx, &pb.PushAttention{Device: me, Until: tx.Now().Add(foregroundTTL).UnixMilli()})
 	case old != nil && old.Device == me:
-		attention.Delete(tx)
+		foreground.Delete(tx)
 	default:
 		return &pb.SetForegroundResponse{}, nil // Nobody was looking at this device.
 	}
-	seen := look(tx, shownLately(all))
+	seen := loadViews(tx, recentlyShown(all))
 	change(tx, all, func(d device) bool {
 		before := d.CloneVT()
 		if d.id == me {
-			d.answered()
+			d.resetUnanswered()
 		}
 		for _, n := range slices.Clone(d.Notices) {
 			d.catchUp(tx, n, seen)
@@ -46,8 +46,8 @@ func setForeground(tx *entity.Tx, req *pb.SetForegroundRequest) (*pb.SetForegrou
 	return &pb.SetForegroundResponse{}, nil
 }
 
-// shownLately returns the latest notices that devices show, without the messages that they are owed.
-func shownLately(all []device) (notices []*pb.PushNotice) {
+// recentlyShown returns the latest notices that devices show, without the messages that they are owed.
+func recentlyShown(all []device) (notices []*pb.PushNotice) {
 	for _, d := range all {
 		for _, n := range d.Notices {
 			if n.Shown != 0 {
@@ -59,7 +59,7 @@ func shownLately(all []device) (notices []*pb.PushNotice) {
 }
 
 // catchUp drops a notification that was held while the person was there, and takes back one that they have read.
-func (d device) catchUp(tx *entity.Tx, n *pb.PushNotice, seen sights) {
+func (d device) catchUp(tx *entity.Tx, n *pb.PushNotice, seen conversationViews) {
 	if n.Held {
 		d.finish(tx, n)
 	}
@@ -68,19 +68,19 @@ func (d device) catchUp(tx *entity.Tx, n *pb.PushNotice, seen sights) {
 	case n.OwedAt != 0 || n.Shown == 0 || !asked:
 	case d.id == tx.Caller().Device && hasRead(tx, n, sight):
 		d.remove(n)
-	case decide(tx, d, n, sight).takeBack:
+	case decide(tx, d, n, sight).retract:
 		n.NotBefore = 0
-		d.mark(tx, n, false)
+		d.markPending(tx, n, false)
 	}
 }
 
-// attends reports whether the person seems to be looking at the app.
-func attends(v entity.Viewer) bool { return attendsUntil(v).After(v.Now()) }
+// inForeground reports whether the person seems to be looking at the app.
+func inForeground(v entity.Viewer) bool { return foregroundUntil(v).After(v.Now()) }
 
-// attendsUntil does not believe a time that a clock which was ahead has set.
-func attendsUntil(v entity.Viewer) time.Time {
-	row, _ := attention.Get(v)
-	if until := time.UnixMilli(row.GetUntil()); until.After(v.Now()) && until.Sub(v.Now()) <= attentionLasts {
+// foregroundUntil does not believe a time that a clock which was ahead has set.
+func foregroundUntil(v entity.Viewer) time.Time {
+	row, _ := foreground.Get(v)
+	if until := time.UnixMilli(row.GetUntil()); until.After(v.Now()) && until.Sub(v.Now()) <= foregroundTTL {
 		return until
 	}
 	return v.Now()
@@ -88,10 +88,10 @@ func attendsUntil(v entity.Viewer) time.Time {
 
 // presenceChanging sends what was held when the user's last connection has ended without a word.
 func presenceChanging(tx *entity.Tx, req *pb.PresenceChangedRequest) error {
-	if req.Online || !attention.Has(tx) {
+	if req.Online || !foreground.Has(tx) {
 		return nil
 	}
-	attention.Delete(tx)
+	foreground.Delete(tx)
 	change(tx, devices(tx), func(d device) (changed bool) {
 		for _, n := range d.Notices {
 			changed, n.Held = changed || n.Held, false
@@ -108,15 +108,15 @@ func connecting(tx *entity.Tx, _ *pb.ConnectDeviceRequest) error {
 	}
 	if d, ok := deviceOf(tx, tx.Caller().Device); ok {
 		change(tx, []device{d}, func(d device) bool {
-			d.answered()
+			d.resetUnanswered()
 			return true
 		})
 	}
 	return nil
 }
 
-// answered ends the count of pushes that a device has not answered.
-func (d device) answered() {
+// resetUnanswered ends the count of pushes that a device has not answered.
+func (d device) resetUnanswered() {
 	d.Unanswered = 0
 	for _, n := range d.Notices {
 		n.NotBefore = 0

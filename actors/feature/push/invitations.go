@@ -33,7 +33,7 @@ func withdrawsTooOften(v entity.Viewer, inviter string) bool {
 }
 
 func withdrawing(tx *entity.Tx, req *pb.UninvitedRequest) error {
-	if row := fresh(tx, req.ConversationId); row != nil && tx.Caller().Number != tx.Self().ID && !withdrawsTooOften(tx, row.By) {
+	if row := recentInvitation(tx, req.ConversationId); row != nil && tx.Caller().Number != tx.Self().ID && !withdrawsTooOften(tx, row.By) {
 		user.RecordQuotaUsage(tx, withdrawnBy(tx, row.By), 1, withdrawnDays)
 	}
 	return nil
@@ -41,14 +41,14 @@ func withdrawing(tx *entity.Tx, req *pb.UninvitedRequest) error {
 
 // invitingAgain keeps an account that rings no more from putting its name on the invitation of another, to take the count upon itself.
 func invitingAgain(tx *entity.Tx, req *pb.InvitedRequest) error {
-	if fresh(tx, req.ConversationId) != nil && withdrawsTooOften(tx, tx.Caller().User) {
+	if recentInvitation(tx, req.ConversationId) != nil && withdrawsTooOften(tx, tx.Caller().User) {
 		return entity.Errorf(entity.Conflict, "they have this invitation already")
 	}
 	return nil
 }
 
-// fresh returns an invitation on its first day, or nil. An older one could be seen, and may just have expired.
-func fresh(v entity.Viewer, conversation uint64) *pb.Invitation {
+// recentInvitation returns an invitation on its first day, or nil. An older one could be seen, and may just have expired.
+func recentInvitation(v entity.Viewer, conversation uint64) *pb.Invitation {
 	if row, ok := user.Invitations.Get(v, pb.InvitationKey{Conversation: conversation}); ok && v.Now().Sub(time.UnixMilli(row.At)) < 24*time.Hour {
 		return row
 	}
@@ -62,7 +62,7 @@ func invited(tx *entity.Tx, got *pb.InvitationReceived) error {
 	change(tx, devices(tx), func(d device) bool {
 		tag := &pb.PushNotice{Post: invitations}
 		turn := max(uint64(tx.Now().UnixMilli()), d.find(tag).GetThrough()+1)
-		d.mark(tx, d.with(tag, turn-1, turn), attends(tx))
+		d.markPending(tx, d.with(tag, turn-1, turn), inForeground(tx))
 		return true
 	})
 	return nil
@@ -70,7 +70,7 @@ func invited(tx *entity.Tx, got *pb.InvitationReceived) error {
 
 func uninvited(tx *entity.Tx, _ *pb.InvitationEnded) error {
 	if !user.Invitations.Any(tx, nil) {
-		reconsider(tx, isInvitation)
+		recompose(tx, isInvitation)
 	}
 	return nil
 }
@@ -89,7 +89,7 @@ func invitedSince(v entity.Viewer, since int64) bool {
 func decideInvitation(v entity.Viewer, d device, n *pb.PushNotice) task {
 	switch {
 	case !user.Invitations.Any(v, nil):
-		return task{takeBack: (n.Shown != 0 || n.Tried) && d.token.Provider != pb.PushAddress_WEB_PUSH}
+		return task{retract: (n.Shown != 0 || n.Tried) && d.token.Provider != pb.PushAddress_WEB_PUSH}
 	case n.After < n.Through && invitedSince(v, n.OwedAt) && !silenced(v, 0) && len(user.Requirements(v)) == 0:
 		return task{show: &pb.PushPeekResponse_Message{Phrase: invitation}}
 	}

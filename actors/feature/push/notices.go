@@ -20,7 +20,7 @@ func activityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 		switch old := d.find(tag); {
 		case row.GetWithdrawn() && old != nil:
 			old.NotBefore = 0
-			d.mark(tx, old, false)
+			d.markPending(tx, old, false)
 		case row.GetAt() == now && row.RingsAt >= now && activityPhrase(tx, row, now) != "":
 			turn := max(uint64(now), old.GetThrough()+1)
 			n := d.with(tag, turn-1, turn)
@@ -29,7 +29,7 @@ func activityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 			} else if n.OwedAt == 0 { // What is on its way already is not held back.
 				n.NotBefore = row.RingsAt
 			}
-			d.mark(tx, n, attends(tx))
+			d.markPending(tx, n, inForeground(tx))
 		default:
 			return false
 		}
@@ -61,8 +61,8 @@ func noticeOf(v entity.Viewer, n *pb.PushNotice) *pb.PostNotice {
 // postOf returns the seq of the post or of the message of a reminder that a tag is about, or 0.
 func postOf(n *pb.PushNotice) uint64 { return n.Post & (1<<entity.NumberBits - 1) }
 
-// outlasts reports whether a notice is pushed although its post or its tribe is gone, because that is what it says.
-func outlasts(row *pb.PostNotice) bool {
+// survivesDeletion reports whether a notice is pushed although its post or its tribe is gone, because that is what it says.
+func survivesDeletion(row *pb.PostNotice) bool {
 	return row.GetUnread() && (row.Why == pb.PostNotice_CALLED_OFF || row.Why == pb.PostNotice_DISSOLVED)
 }
 

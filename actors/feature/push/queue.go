@@ -18,18 +18,18 @@ const (
 	// maxNotices bounds the notifications that are known for one device. The oldest one makes room, and is then
 	// neither sent nor taken back. 50: as many as Android shows of one app.
 	maxNotices = 50
-	// queueLasts is how long a notification can be taken back. Providers keep one for so long.
-	queueLasts = 28 * day
+	// queueTTL is how long a notification can be taken back. Providers keep one for so long.
+	queueTTL = 28 * day
 	// giveUpAfter is how long a notification is tried. After a day it is no news.
 	giveUpAfter = day
 	// remindAfter is the time that the gateway has for a notification before it is reminded: its wait for a
 	// connection, an attempt, and some to spare.
 	remindAfter = 30 * time.Second
-	// retryAfter is the pause after the first failure. Both double with each reminder, up to longestPause.
+	// retryAfter is the pause after the first failure. Both double with each reminder, up to maxBackoff.
 	retryAfter = 5 * time.Second
-	// longestPause also bounds what a provider can ask for, and is the pause of a device that does not connect, and
+	// maxBackoff also bounds what a provider can ask for, and is the pause of a device that does not connect, and
 	// between the posts of a tribe.
-	longestPause = time.Hour
+	maxBackoff = time.Hour
 	// maxRefusals is after how many refusals in a row an endpoint of Web Push is given up. Users choose it, so it may be anybody's server.
 	maxRefusals = 3
 )
@@ -66,28 +66,30 @@ func owe(tx *entity.Tx, req *pb.OwePushRequest) (*pb.OwePushResponse, error) {
 	for i, d := range all {
 		notices[i] = d.with(&pb.PushNotice{ConversationId: req.ConversationId}, req.News.GetAfter(), req.News.GetThrough())
 	}
-	var seen sights
-	if req.News.GetDeleted() || slices.ContainsFunc(notices, func(n *pb.PushNotice) bool { return !waits(tx, n) }) {
-		seen = look(tx, notices)
+	var seen conversationViews
+	if req.News.GetDeleted() || slices.ContainsFunc(notices, func(n *pb.PushNotice) bool { return !isDeferred(tx, n) }) {
+		seen = loadViews(tx, notices)
 	}
 	for i, d := range all {
 		n := notices[i]
 		if seen == nil { // It is looked at when it is sent. Until then each round would read ever more messages.
-			d.mark(tx, n, n.Held)
+			d.markPending(tx, n, n.Held)
 		} else if !d.consider(tx, n, seen[req.ConversationId], req.News.GetDeleted()) {
 			continue
 		}
 		if d.put(tx); d.next(tx) != nil {
 			resp.Due = append(resp.Due, d.target())
-		} else if d.slowed(tx) {
+		} else if d.isThrottled(tx) {
 			resp.Slowed++
 		}
 	}
 	return resp, nil
 }
 
-// waits reports whether a notice is owed already, and held back because its device is slowed.
-func waits(v entity.Viewer, n *pb.PushNotice) bool { return n.OwedAt != 0 && until(v, n.NotBefore) > 0 }
+// isDeferred reports whether a notice is owed already, and held back because its device is slowed.
+func isDeferred(v entity.Viewer, n *pb.PushNotice) bool {
+	return n.OwedAt != 0 && until(v, n.NotBefore) > 0
+}
 
 // consider marks a notice if something has to be sent for it, and reports whether it has.
 func (d device) consider(tx *entity.Tx, n *pb.PushNotice, seen *pb.PushPeekResponse, deleted bool) bool {
@@ -101,9 +103,9 @@ func (d device) consider(tx *entity.Tx, n *pb.PushNotice, seen *pb.PushPeekRespo
 	switch todo := decide(tx, d, n, seen); {
 	case todo.show != nil:
 		n.Chosen = todo.show.Seq
-		d.mark(tx, n, attends(tx) && !stale)
-	case todo.takeBack || n.OwedAt != 0 && deleted: // An attempt may be on its way.
-		d.mark(tx, n, false)
+		d.markPending(tx, n, inForeground(tx) && !stale)
+	case todo.retract || n.OwedAt != 0 && deleted: // An attempt may be on its way.
+		d.markPending(tx, n, false)
 	default:
 		return false
 	}
@@ -132,8 +134,8 @@ func (d device) find(like *pb.PushNotice) *pb.PushNotice {
 	return nil
 }
 
-// mark says that something has to be sent for a notice. One that is on its way already is not held.
-func (d device) mark(tx *entity.Tx, n *pb.PushNotice, hold bool) {
+// markPending says that something has to be sent for a notice. One that is on its way already is not held.
+func (d device) markPending(tx *entity.Tx, n *pb.PushNotice, hold bool) {
 	d.Turns++
 	n.Turn, n.Held = d.Turns, hold && (n.Held || n.OwedAt == 0)
 	if n.OwedAt == 0 {
@@ -160,7 +162,7 @@ func (d device) remove(n *pb.PushNotice) {
 
 // next returns the notice for which something can be sent now, or nil.
 func (d device) next(v entity.Viewer) *pb.PushNotice {
-	i := slices.IndexFunc(d.Notices, func(n *pb.PushNotice) bool { return n.OwedAt != 0 && !n.Held && !waits(v, n) })
+	i := slices.IndexFunc(d.Notices, func(n *pb.PushNotice) bool { return n.OwedAt != 0 && !n.Held && !isDeferred(v, n) })
 	if i < 0 || d.pause(v) > 0 {
 		return nil
 	}
@@ -172,36 +174,36 @@ func (d device) pause(v entity.Viewer) time.Duration { return until(v, d.NotBefo
 
 // until returns what is left of a pause. A longer one than can be was set by a clock that was ahead.
 func until(v entity.Viewer, notBefore int64) time.Duration {
-	if left := time.UnixMilli(notBefore).Sub(v.Now()); left > 0 && left <= longestPause {
+	if left := time.UnixMilli(notBefore).Sub(v.Now()); left > 0 && left <= maxBackoff {
 		return left
 	}
 	return 0
 }
 
-// nextChance returns when the first of the notices that are held or wait can be sent.
-func (d device) nextChance(v entity.Viewer) time.Time {
-	wait := longestPause
+// nextAttempt returns when the first of the notices that are held or wait can be sent.
+func (d device) nextAttempt(v entity.Viewer) time.Time {
+	wait := maxBackoff
 	for _, n := range d.Notices {
 		switch {
-		case waits(v, n):
+		case isDeferred(v, n):
 			wait = min(wait, until(v, n.NotBefore))
 		case n.Held:
-			wait = min(wait, attendsUntil(v).Sub(v.Now()))
+			wait = min(wait, foregroundUntil(v).Sub(v.Now()))
 		}
 	}
 	return v.Now().Add(wait)
 }
 
-func (d device) slowed(v entity.Viewer) bool { return int(d.Unanswered) >= maxUnanswered.Of(v) }
+func (d device) isThrottled(v entity.Viewer) bool { return int(d.Unanswered) >= maxUnanswered.Of(v) }
 
 func (d device) target() *pb.PushTarget {
 	return &pb.PushTarget{DeviceId: d.id, Provider: d.token.Provider, Service: d.token.Service}
 }
 
-// doubled returns a pause that grows with the reminders that the device has needed.
-func (d device) doubled(first time.Duration) time.Duration {
-	const enough = 12 // To reach longestPause from a second.
-	return min(first<<min(d.Reminders, enough), longestPause)
+// backoff returns a pause that grows with the reminders that the device has needed.
+func (d device) backoff(first time.Duration) time.Duration {
+	const enough = 12 // To reach maxBackoff from a second.
+	return min(first<<min(d.Reminders, enough), maxBackoff)
 }
 
 // put stores the queue, and sets the timer that is there for as long as anything is owed.
@@ -212,21 +214,21 @@ func (d device) put(tx *entity.Tx) {
 	case len(d.Notices) == 0 && d.Unanswered == 0 && d.Refusals == 0 && d.pause(tx) == 0:
 		dropQueue(tx, d.id)
 		return
-	case !owes(d.PushQueue) && owes(old):
+	case !hasPending(d.PushQueue) && hasPending(old):
 		tx.CancelTimer(key.AppendTo(nil), req)
-	case !owes(d.PushQueue):
+	case !hasPending(d.PushQueue):
 	case d.pause(tx) > 0:
 		tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(d.pause(tx)), req)
 	case d.next(tx) != nil:
-		tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(d.doubled(remindAfter)), req)
+		tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(d.backoff(remindAfter)), req)
 	default:
-		tx.TellAtAnonymous(key.AppendTo(nil), d.nextChance(tx), req)
+		tx.TellAtAnonymous(key.AppendTo(nil), d.nextAttempt(tx), req)
 	}
-	d.EndsAt = tx.Now().Add(queueLasts).Truncate(day).UnixMilli()
+	d.EndsAt = tx.Now().Add(queueTTL).Truncate(day).UnixMilli()
 	queues.Put(tx, key, d.CloneVT())
 }
 
-func owes(q *pb.PushQueue) bool {
+func hasPending(q *pb.PushQueue) bool {
 	return slices.ContainsFunc(q.GetNotices(), func(n *pb.PushNotice) bool { return n.OwedAt != 0 })
 }
 
@@ -234,7 +236,7 @@ func dropQueue(tx *entity.Tx, id string) {
 	key := pb.PushQueueKey{Device: id}
 	if old, ok := queues.Get(tx, key); ok {
 		queues.Delete(tx, key)
-		if owes(old) {
+		if hasPending(old) {
 			tx.CancelTimer(key.AppendTo(nil), &pb.RemindPushRequest{})
 		}
 	}
@@ -278,8 +280,8 @@ func settle(tx *entity.Tx, req *pb.SettlePushRequest) (*pb.SettlePushResponse, e
 	case req.Outcome == pb.SettlePushRequest_REFUSED:
 		d.refused(tx, req.Notice)
 	case req.Outcome == pb.SettlePushRequest_FAILED:
-		asked := min(time.Duration(req.RetryAfterSeconds)*time.Second, longestPause)
-		d.NotBefore = tx.Now().Add(max(asked, d.doubled(retryAfter))).UnixMilli()
+		asked := min(time.Duration(req.RetryAfterSeconds)*time.Second, maxBackoff)
+		d.NotBefore = tx.Now().Add(max(asked, d.backoff(retryAfter))).UnixMilli()
 		if n := d.find(req.Notice); n != nil {
 			if n.Shown == 0 && !n.Tried || req.Notice.Preview < n.Preview {
 				n.Preview = req.Notice.Preview
@@ -322,11 +324,11 @@ func (d device) sent(tx *entity.Tx, req *pb.SettlePushRequest) {
 	}
 	// Only this conversation waits, or a lively group would silence all others. What has changed meanwhile may be a revocation.
 	digest := isInvitation(n) || n.Post == 0 && user.Tribes.Has(tx, pb.OwnTribeKey{Conversation: n.ConversationId}) // Posts can wait; mentions come as notices.
-	if (digest || d.slowed(tx)) && n.Shown != 0 && n.Turn == req.Notice.Turn {
-		n.NotBefore = tx.Now().Add(longestPause).UnixMilli()
+	if (digest || d.isThrottled(tx)) && n.Shown != 0 && n.Turn == req.Notice.Turn {
+		n.NotBefore = tx.Now().Add(maxBackoff).UnixMilli()
 	}
 	if digest && req.Outcome == pb.SettlePushRequest_SHOWN && until(tx, n.SilentUntil) == 0 { // An edit or a deletion ends the wait, but not the silence.
-		n.SilentUntil = tx.Now().Add(longestPause).UnixMilli()
+		n.SilentUntil = tx.Now().Add(maxBackoff).UnixMilli()
 	}
 	if n.Turn == req.Notice.Turn {
 		d.finish(tx, n)
@@ -352,7 +354,7 @@ func remind(tx *entity.Tx, req *pb.RemindPushRequest) (*pb.RemindPushResponse, e
 				tx.EmitAnonymous(&pb.PushGivenUp{})
 				d.finish(tx, n)
 			case n.Held:
-				n.Held = attends(tx)
+				n.Held = inForeground(tx)
 			case n.NotBefore == 0:
 				n.Tried = true
 			}
@@ -365,63 +367,63 @@ func remind(tx *entity.Tx, req *pb.RemindPushRequest) (*pb.RemindPushResponse, e
 func reminderDue(tx *entity.Tx, due *pb.ReminderDue) error {
 	now := uint64(tx.Now().UnixMilli())
 	change(tx, devices(tx), func(d device) bool {
-		d.mark(tx, d.with(&pb.PushNotice{ConversationId: due.ConversationId, Post: due.Seq, Reminder: true}, now-1, now), attends(tx))
+		d.markPending(tx, d.with(&pb.PushNotice{ConversationId: due.ConversationId, Post: due.Seq, Reminder: true}, now-1, now), inForeground(tx))
 		return true
 	})
 	return nil
 }
 
 func review(tx *entity.Tx, req *pb.ReviewPushRequest) (*pb.ReviewPushResponse, error) {
-	reconsider(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId && n.Post == 0 })
+	recompose(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId && n.Post == 0 })
 	return &pb.ReviewPushResponse{}, nil
 }
 
 // left takes back what devices show of a conversation, since the user would not hear if it is revoked.
 func left(tx *entity.Tx, gone *pb.DialogLeft) error {
-	reconsider(tx, func(n *pb.PushNotice) bool {
-		return n.ConversationId == gone.ConversationId && !outlasts(noticeOf(tx, n))
+	recompose(tx, func(n *pb.PushNotice) bool {
+		return n.ConversationId == gone.ConversationId && !survivesDeletion(noticeOf(tx, n))
 	})
 	return nil
 }
 
 func turning(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
 	if req.Side == pb.Side_CLOSED {
-		reconsider(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId })
+		recompose(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId })
 	}
 	return nil
 }
 
 func hiding(tx *entity.Tx, req *pb.SetHiddenRequest) error {
 	if req.Hidden {
-		reconsider(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId })
+		recompose(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId })
 	}
 	return nil
 }
 
 func choosingDiscreet(tx *entity.Tx, req *pb.DiscreetChosenRequest) error {
-	reconsider(tx, func(n *pb.PushNotice) bool {
-		return n.ConversationId == req.ConversationId && maySayMore(tx, n, pb.PushSettings_NOTHING)
+	recompose(tx, func(n *pb.PushNotice) bool {
+		return n.ConversationId == req.ConversationId && mayExceedPreview(tx, n, pb.PushSettings_NOTHING)
 	})
 	return nil
 }
 
-// maySayMore is saysMore, or an attempt may be on its way that was composed before the user allowed less.
-func maySayMore(v entity.Viewer, n *pb.PushNotice, allowed pb.PushSettings_Preview) bool {
-	return saysMore(n, allowed) || n.OwedAt != 0 && !n.Held && !waits(v, n)
+// mayExceedPreview is exceedsPreview, or an attempt may be on its way that was composed before the user allowed less.
+func mayExceedPreview(v entity.Viewer, n *pb.PushNotice, allowed pb.PushSettings_Preview) bool {
+	return exceedsPreview(n, allowed) || n.OwedAt != 0 && !n.Held && !isDeferred(v, n)
 }
 
-// saysMore reports whether a device shows more for a notice than a preview allows, or may do so after a failed attempt.
-func saysMore(n *pb.PushNotice, allowed pb.PushSettings_Preview) bool {
+// exceedsPreview reports whether a device shows more for a notice than a preview allows, or may do so after a failed attempt.
+func exceedsPreview(n *pb.PushNotice, allowed pb.PushSettings_Preview) bool {
 	return (n.Shown != 0 || n.Tried) && n.Preview < allowed && !isInvitation(n)
 }
 
-// reconsider has some notifications composed again at once. Those that must not stay are taken back then.
-func reconsider(tx *entity.Tx, which func(*pb.PushNotice) bool) {
+// recompose has some notifications composed again at once. Those that must not stay are taken back then.
+func recompose(tx *entity.Tx, which func(*pb.PushNotice) bool) {
 	change(tx, devices(tx), func(d device) (changed bool) {
 		for _, n := range slices.Clone(d.Notices) {
 			if which(n) {
 				n.NotBefore = 0
-				d.mark(tx, n, false)
+				d.markPending(tx, n, false)
 				changed = true
 			}
 		}

@@ -15,8 +15,8 @@ import (
 )
 
 var (
-	settings   = entity.OneRow[pb.PushSettings]()
-	everything = entity.TableBy[pb.PushEverythingKey]()
+	settings  = entity.OneRow[pb.PushSettings]()
+	notifyAll = entity.TableBy[pb.PushEverythingKey]()
 )
 
 const minutesPerDay = 24 * 60
@@ -50,7 +50,7 @@ func setSettings(tx *entity.Tx, req *pb.SetPushSettingsRequest) (*pb.SetPushSett
 		tx.Emit(&pb.PushChanged{})
 	}
 	if row.Preview > old.Preview {
-		reconsider(tx, func(n *pb.PushNotice) bool { return maySayMore(tx, n, row.Preview) })
+		recompose(tx, func(n *pb.PushNotice) bool { return mayExceedPreview(tx, n, row.Preview) })
 	}
 	return &pb.SetPushSettingsResponse{}, nil
 }
@@ -85,11 +85,11 @@ func allows(v entity.Viewer, id uint64, is pb.Conversation_Type) (mentions, othe
 func silenced(v entity.Viewer, id uint64) bool {
 	s, _ := settings.Get(v)
 	dialog, _ := user.Dialogs.Get(v, pb.DialogKey{Conversation: id})
-	return s.GetOff() || quiet(s, v.Now()) || dialog.GetSettings().GetHidden()
+	return s.GetOff() || inQuietHours(s, v.Now()) || dialog.GetSettings().GetHidden()
 }
 
-// quiet reports whether a time is in the quiet hours.
-func quiet(s *pb.PushSettings, now time.Time) bool {
+// inQuietHours reports whether a time is in the quiet hours.
+func inQuietHours(s *pb.PushSettings, now time.Time) bool {
 	if s.GetQuietFrom() == s.GetQuietUntil() {
 		return false
 	}
@@ -103,11 +103,11 @@ func setEverything(tx *entity.Tx, req *pb.SetPushEverythingRequest) (*pb.SetPush
 		return nil, err
 	}
 	switch key := (pb.PushEverythingKey{User: tx.Caller().Number}); {
-	case req.On == everything.Has(tx, key):
+	case req.On == notifyAll.Has(tx, key):
 	case req.On:
-		everything.Put(tx, key, &pb.PushEverything{})
+		notifyAll.Put(tx, key, &pb.PushEverything{})
 	default:
-		everything.Delete(tx, key)
+		notifyAll.Delete(tx, key)
 		tx.Tell(tx.Caller().Ref(), &pb.ReviewPushRequest{ConversationId: tx.Self().ID})
 	}
 	return &pb.SetPushEverythingResponse{}, nil
@@ -117,5 +117,5 @@ func getEverything(v *entity.View, _ *pb.GetPushEverythingRequest) (*pb.GetPushE
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}
-	return &pb.GetPushEverythingResponse{On: everything.Has(v, pb.PushEverythingKey{User: v.Caller().Number})}, nil
+	return &pb.GetPushEverythingResponse{On: notifyAll.Has(v, pb.PushEverythingKey{User: v.Caller().Number})}, nil
 }

@@ -26,8 +26,8 @@ const (
 	maxHostBytes = 253 + len(":65535")
 	// authBytes is the length of the secret of a subscription (RFC 8291).
 	authBytes = 16
-	// renewEvery is how often the same token is written again. Apps register it at each start.
-	renewEvery = day
+	// renewInterval is how often the same token is written again. Apps register it at each start.
+	renewInterval = day
 )
 
 func register(tx *entity.Tx, req *pb.RegisterPushRequest) (*pb.RegisterPushResponse, error) {
@@ -41,7 +41,7 @@ func register(tx *entity.Tx, req *pb.RegisterPushRequest) (*pb.RegisterPushRespo
 	case !user.Devices.Has(tx, pb.DeviceKey{Device: device}):
 		return nil, user.ErrNotSignedIn()
 	}
-	address, err := accept(tx, req.Address)
+	address, err := normalizeAddress(tx, req.Address)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func register(tx *entity.Tx, req *pb.RegisterPushRequest) (*pb.RegisterPushRespo
 	row := &pb.PushToken{Provider: address.Provider, Service: service(address), RegisteredAt: tx.Now().UnixMilli(), Sealed: seal(tx, device, address)}
 	oldKey, old := tokenOf(tx, device)
 	switch same := slices.Equal(old.GetSealed(), row.Sealed); {
-	case same && max(row.RegisteredAt-old.RegisteredAt, old.RegisteredAt-row.RegisteredAt) < renewEvery.Milliseconds():
+	case same && max(row.RegisteredAt-old.RegisteredAt, old.RegisteredAt-row.RegisteredAt) < renewInterval.Milliseconds():
 		return &pb.RegisterPushResponse{}, nil
 	case old != nil && oldKey != key:
 		release(tx, oldKey, old) // The queue stays: the device still shows what it was sent.
@@ -61,8 +61,8 @@ func register(tx *entity.Tx, req *pb.RegisterPushRequest) (*pb.RegisterPushRespo
 	return &pb.RegisterPushResponse{}, nil
 }
 
-// accept returns an address in the one spelling in which it is stored. No error repeats any part of it.
-func accept(v entity.Viewer, a *pb.PushAddress) (*pb.PushAddress, error) {
+// normalizeAddress returns an address in the one spelling in which it is stored. No error repeats any part of it.
+func normalizeAddress(v entity.Viewer, a *pb.PushAddress) (*pb.PushAddress, error) {
 	switch {
 	case !slices.Contains(providers(v), a.GetProvider()):
 		return nil, entity.Errorf(entity.Unsupported, "this server does not send notifications through this provider; Push.Get lists those that it has")
@@ -134,14 +134,14 @@ func seal(v entity.Viewer, device string, a *pb.PushAddress) []byte {
 	if err != nil {
 		panic(err)
 	}
-	box := boxOf(v, device)
+	box := cipherFor(v, device)
 	nonce := v.KeyedHash("push nonce", v.Self().String(), device, string(plain))[:box.NonceSize()]
 	return box.Seal(slices.Clone(nonce), nonce, plain, nil)
 }
 
 // open returns nil if the row is damaged.
 func open(v entity.Viewer, device string, sealed []byte) *pb.PushAddress {
-	box, address := boxOf(v, device), &pb.PushAddress{}
+	box, address := cipherFor(v, device), &pb.PushAddress{}
 	if len(sealed) < box.NonceSize() {
 		return nil
 	}
@@ -152,7 +152,7 @@ func open(v entity.Viewer, device string, sealed []byte) *pb.PushAddress {
 	return address
 }
 
-func boxOf(v entity.Viewer, device string) cipher.AEAD {
+func cipherFor(v entity.Viewer, device string) cipher.AEAD {
 	block, err := aes.NewCipher(v.KeyedHash("push token", v.Self().String(), device))
 	if err != nil {
 		panic(err)

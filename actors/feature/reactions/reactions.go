@@ -59,7 +59,7 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	}
 	emoji := make([]string, len(req.Emoji))
 	for i, e := range req.Emoji {
-		emoji[i] = usual(e)
+		emoji[i] = normalizeEmoji(e)
 	}
 	if err := validate(tx.Policy(), emoji); err != nil {
 		return nil, err
@@ -95,8 +95,8 @@ func react(tx *entity.Tx, req *pb.ReactRequest) (*pb.ReactResponse, error) {
 	return &pb.ReactResponse{Seq: changed}, nil
 }
 
-// usual gives the heart one spelling, so that each counts as a like. Without U+FE0F it is the same character.
-func usual(emoji string) string {
+// normalizeEmoji gives the heart one spelling, so that each counts as a like. Without U+FE0F it is the same character.
+func normalizeEmoji(emoji string) string {
 	if emoji == "\u2764" {
 		return conversation.Like
 	}
@@ -113,7 +113,7 @@ func validate(p *entity.Policy, emoji []string) error {
 			return entity.Errorf(entity.Invalid, "an emoji has from 1 to %d bytes", maxEmojiBytes)
 		case hasSpace(e):
 			return entity.Errorf(entity.Invalid, "an emoji must not contain spaces or control characters")
-		case !anyText.Of(p) && spells(e):
+		case !anyText.Of(p) && containsText(e):
 			return entity.Errorf(entity.Invalid, "a reaction is an emoji, without letters or digits")
 		case slices.Contains(emoji[:i], e):
 			return entity.Errorf(entity.Invalid, "each emoji can be given only once")
@@ -126,8 +126,8 @@ var anyText = entity.NewBool("reactions_of_any_text", false, entity.Setting[bool
 	Profiles: map[string]bool{"easemob": true, "dev": true, "bench": true},
 	About:    "lets reactions have letters and digits, for apps that name pictures of their own. false: subscribers cannot write under a post in this way."})
 
-// spells reports whether a reaction is more than one emoji, or has letters or digits other than the few that are emoji.
-func spells(s string) bool {
+// containsText reports whether a reaction is more than one emoji, or has letters or digits other than the few that are emoji.
+func containsText(s string) bool {
 	const keycap = "\u20e3"
 	if s = strings.ReplaceAll(s, "\ufe0f", ""); s == "ℹ" || len(s) > 0 && s[1:] == keycap {
 		return false
@@ -320,7 +320,7 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 			break
 		}
 		last = key.Member
-		if id := conversation.Name(v, last); reach.Covers(r.Seq) && (req.Emoji == "" || slices.Contains(r.Emoji, usual(req.Emoji))) && reader.CanSeeUser(id) {
+		if id := conversation.Name(v, last); reach.Covers(r.Seq) && (req.Emoji == "" || slices.Contains(r.Emoji, normalizeEmoji(req.Emoji))) && reader.CanSeeUser(id) {
 			resp.Actors = append(resp.Actors, &pb.ReactionActor{UserId: id, Emoji: r.Emoji, At: r.At})
 		}
 	}

@@ -33,8 +33,8 @@ func missed(v *entity.View, m *pb.Member, req *pb.StateRequest, resp *pb.StateRe
 	if stamp <= req.Since {
 		return
 	}
-	c := catch{view: v, reach: conversation.DeliveredReach(v, m), since: req.Since, limit: int(req.Limit), bytes: missedBytes}
-	c.back(last)
+	c := missedEvents{view: v, reach: conversation.DeliveredReach(v, m), since: req.Since, limit: int(req.Limit), bytes: missedBytes}
+	c.readBackwards(last)
 	slices.Reverse(c.events)
 	resp.Events, resp.More = c.events, c.more
 }
@@ -53,8 +53,8 @@ func droppedSince(v *entity.View, since uint64) (dropped bool) {
 	return dropped
 }
 
-// A catch collects missed events, the latest first.
-type catch struct {
+// A missedEvents collects missed events, the latest first.
+type missedEvents struct {
 	view  *entity.View
 	reach entity.ReadScope
 	since uint64 // stamp up to which the device has everything
@@ -66,9 +66,9 @@ type catch struct {
 	from, through uint64 // the current hole; 0: none
 }
 
-// back reads from an event backwards to the first one that the device already has. It skips
+// readBackwards reads from an event backwards to the first one that the device already has. It skips
 // the events between the reader's intervals without reading them.
-func (c *catch) back(last uint64) {
+func (c *missedEvents) readBackwards(last uint64) {
 	above := uint64(0) // First seq of the interval above; 0: there is none.
 	for _, in := range slices.Backward(c.reach.Intervals) {
 		if in.From > last || c.done {
@@ -94,7 +94,7 @@ func (c *catch) back(last uint64) {
 	c.closeHole()
 }
 
-func (c *catch) add(e *entity.Event) bool {
+func (c *missedEvents) add(e *entity.Event) bool {
 	if c.limit == 0 {
 		c.more, c.done = true, true
 		return false
@@ -118,14 +118,14 @@ func (c *catch) add(e *entity.Event) bool {
 	return true
 }
 
-func (c *catch) widen(from, through uint64) {
+func (c *missedEvents) widen(from, through uint64) {
 	if c.through == 0 {
 		c.through = through
 	}
 	c.from = from
 }
 
-func (c *catch) closeHole() {
+func (c *missedEvents) closeHole() {
 	if c.through != 0 {
 		c.events = append(c.events, c.view.Hole(c.from, c.through).Wire())
 		c.from, c.through = 0, 0

@@ -52,7 +52,7 @@ func readInGroup(v *entity.View, me *pb.Member, message *entity.Event, resp *pb.
 	for key := range conversation.CurrentMembers.Scan(v, nil) {
 		m, _ := conversation.Members.Get(v, pb.MemberKey(key))
 		row := marker(v, m.Number)
-		if m.Number == me.Number || private(row) || m.JoinedOrdinal >= message.Ordinal() { // People who joined later were not sent the message.
+		if m.Number == me.Number || isPrivate(row) || m.JoinedOrdinal >= message.Ordinal() { // People who joined later were not sent the message.
 			continue
 		}
 		read[m.UserId] = read[m.UserId] || row.GetOrdinal() >= message.Ordinal()
@@ -71,7 +71,7 @@ func readInGroup(v *entity.View, me *pb.Member, message *entity.Event, resp *pb.
 
 // readByPeer adds the other person in a direct conversation, in agreement with showPeer.
 func readByPeer(v *entity.View, me, other *pb.Member, message *entity.Event, resp *pb.ReadersResponse) {
-	if !shows(v, other, me) {
+	if !isMarkerVisible(v, other, me) {
 		return
 	}
 	switch read := conversation.VisibleReadPosition(v, other); {

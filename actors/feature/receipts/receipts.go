@@ -37,7 +37,7 @@ var Feature = entity.Feature{Name: "receipts", Parts: []entity.Part{
 	entity.Query(sharing),
 	entity.After(shareJoined),
 
-	entity.Query(glance),
+	entity.Query(summary),
 	entity.Query(state),
 }}
 
@@ -60,7 +60,7 @@ func markRead(tx *entity.Tx, req *pb.MarkReadRequest) (*pb.MarkReadResponse, err
 	if to.Ordinal > at.Ordinal { // Otherwise nothing changes, so there is no signal.
 		at = to
 		conversation.AdvanceMarker(tx, me, at)
-		tx.SignalTo(whoSees(tx, me), &pb.ReadMoved{UserId: me.UserId, Seq: at.Seq})
+		tx.SignalTo(markerAudience(tx, me), &pb.ReadMoved{UserId: me.UserId, Seq: at.Seq})
 	}
 	unread, mentions := conversation.Unread(&tx.View, me, at)
 	return &pb.MarkReadResponse{Seq: at.Seq, Unread: unread, Mentions: mentions}, nil
@@ -78,7 +78,7 @@ func markDelivered(tx *entity.Tx, req *pb.MarkDeliveredRequest) (*pb.MarkDeliver
 		row := conversation.Markers.Edit(tx, markerKey(me.Number))
 		row.Delivered = at
 		conversation.Markers.Put(tx, markerKey(me.Number), row)
-		tx.SignalTo(whoSees(tx, me), &pb.DeliveredMoved{UserId: me.UserId, Seq: at})
+		tx.SignalTo(markerAudience(tx, me), &pb.DeliveredMoved{UserId: me.UserId, Seq: at})
 	}
 	return &pb.MarkDeliveredResponse{Seq: at}, nil
 }
@@ -96,27 +96,27 @@ func delivered(v *entity.View, m *pb.Member, read conversation.Position) uint64 
 	return max(marker(v, m.Number).GetDelivered(), read.Seq)
 }
 
-// whoSees returns the users who are informed when a member's marker moves: the member and, in
+// markerAudience returns the users who are informed when a member's marker moves: the member and, in
 // a direct conversation, the other person, if they may see it. In a group, authors use Readers
 // instead.
-func whoSees(tx *entity.Tx, me *pb.Member) []uint64 {
+func markerAudience(tx *entity.Tx, me *pb.Member) []uint64 {
 	users := []uint64{tx.Caller().Number}
-	if other := conversation.Peer(tx, me); other != nil && other.Role != pb.Role_ROLE_UNSPECIFIED && shows(tx, me, other) {
+	if other := conversation.Peer(tx, me); other != nil && other.Role != pb.Role_ROLE_UNSPECIFIED && isMarkerVisible(tx, me, other) {
 		users = append(users, entity.UserNumber(tx.Self().Tenant, other.UserId))
 	}
 	return users
 }
 
-// shows reports whether a member's marker is visible to the other person in a direct
+// isMarkerVisible reports whether a member's marker is visible to the other person in a direct
 // conversation: both have read receipts on, and the member is not to be noticed before they
 // accept a request.
-func shows(v entity.Viewer, m, other *pb.Member) bool {
-	return !conversation.HasPendingRequest(v, m) && !private(marker(v, m.Number)) && !private(marker(v, other.Number))
+func isMarkerVisible(v entity.Viewer, m, other *pb.Member) bool {
+	return !conversation.HasPendingRequest(v, m) && !isPrivate(marker(v, m.Number)) && !isPrivate(marker(v, other.Number))
 }
 
-// private reports whether a member keeps to themselves what they read here. They then do not see
+// isPrivate reports whether a member keeps to themselves what they read here. They then do not see
 // it of others either.
-func private(row *pb.Marker) bool { return row.GetOff() || row.GetDiscreet() }
+func isPrivate(row *pb.Marker) bool { return row.GetOff() || row.GetDiscreet() }
 
 // wrote records that the author of a message has read everything before it. A message that the
 // server itself sends has no author here.

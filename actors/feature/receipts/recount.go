@@ -36,16 +36,16 @@ func recount(v *entity.View, report func(sentence string)) {
 	}
 }
 
-// A wholeLog contains what a count needs of every message in the log.
-type wholeLog struct {
+// A logSummary contains what a count needs of every message in the log.
+type logSummary struct {
 	ordinals []uint64            // of messages that can be unread, in ascending order
 	seqs     []uint64            // of the same messages
 	own      map[string]uint64   // ordinal of the last message of each author
 	mentions map[uint32][]uint64 // ordinals of those that mention a member, by member number
 }
 
-func readLog(v *entity.View) *wholeLog {
-	log := &wholeLog{own: map[string]uint64{}, mentions: map[uint32][]uint64{}}
+func readLog(v *entity.View) *logSummary {
+	log := &logSummary{own: map[string]uint64{}, mentions: map[uint32][]uint64{}}
 	v.MessagesAfter(0, func(e *entity.Event) bool {
 		log.own[e.By] = e.Ordinal()
 		sent, ok := e.Body.(*pb.MessageSent)
@@ -65,7 +65,7 @@ func readLog(v *entity.View) *wholeLog {
 
 // unread counts the messages after the last one that a member has read or written. It leaves
 // out messages from before they joined and those that they have deleted.
-func (l *wholeLog) unread(v *entity.View, m *pb.Member) (unread, mentions uint32) {
+func (l *logSummary) unread(v *entity.View, m *pb.Member) (unread, mentions uint32) {
 	after := max(marker(v, m.Number).GetOrdinal(), m.JoinedOrdinal)
 	if m.UserId != "" { // Otherwise messages without an author would count as theirs.
 		after = max(after, l.own[m.UserId])

@@ -11,8 +11,8 @@ import (
 // member's marker.
 var settings = entity.OneRow[pb.SharingSet]()
 
-// sharedAtOnce is the number of conversations that one Step informs.
-const sharedAtOnce = 200
+// shareBatch is the number of conversations that one Step informs.
+const shareBatch = 200
 
 func setSharing(tx *entity.Tx, req *pb.SetSharingRequest) (*pb.SetSharingResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
@@ -40,7 +40,7 @@ func sharePage(tx *entity.Tx, req *pb.SharePageRequest) (*pb.SharePageResponse, 
 }
 
 func tellConversations(tx *entity.Tx, row *pb.SharingSet, after uint64) {
-	left, last := sharedAtOnce, after
+	left, last := shareBatch, after
 	for key, d := range user.Dialogs.ScanAfter(tx, nil, pb.DialogKey{Conversation: after}) {
 		if left == 0 {
 			tx.Continue(&pb.SharePageRequest{After: last, Change: row.Changes})

@@ -9,8 +9,8 @@ import (
 	"kith/actors/pb"
 )
 
-// glance reads only a few rows, because it is called for every dialog of a user.
-func glance(v *entity.View, req *pb.GlanceRequest) (*pb.GlanceResponse, error) {
+// summary reads only a few rows, because it is called for every dialog of a user.
+func summary(v *entity.View, req *pb.GlanceRequest) (*pb.GlanceResponse, error) {
 	m, err := conversation.RequireReader(v)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func changed(v *entity.View, m *pb.Member, since, until uint64) bool {
 	if hidden, ok := conversation.HiddenBetween(v, m, since, until); len(hidden) > 0 || !ok {
 		return true
 	}
-	if other := conversation.Peer(v, m); other != nil && m.Role != pb.Role_ROLE_UNSPECIFIED && shows(v, other, m) {
+	if other := conversation.Peer(v, m); other != nil && m.Role != pb.Role_ROLE_UNSPECIFIED && isMarkerVisible(v, other, m) {
 		if stamp := marker(v, other.Number).GetStamp(); stamp > since && stamp <= until {
 			return true
 		}
@@ -120,7 +120,7 @@ func info(v *entity.View, m *pb.Member) *pb.DialogInfo {
 // showPeer adds how far the other member of a direct conversation has read, if the member may see
 // it. If the other side is closed, this stays as it was.
 func showPeer(v *entity.View, m *pb.Member, now *pb.DialogState) {
-	if other := conversation.Peer(v, m); other != nil && shows(v, other, m) {
+	if other := conversation.Peer(v, m); other != nil && isMarkerVisible(v, other, m) {
 		read := conversation.VisibleReadPosition(v, other)
 		now.PeerRead, now.PeerDelivered = read.Seq, delivered(v, other, read)
 	}

@@ -53,7 +53,7 @@ func set(tx *entity.Tx, req *pb.SetReminderRequest) (*pb.SetReminderResponse, er
 		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d reminders; end one first", maxReminders)
 	}
 	user.Reminders.Put(tx, key, &pb.Reminder{At: req.At})
-	wake(tx, key, req.At)
+	setTimer(tx, key, req.At)
 	tx.Emit(&pb.RemindersChanged{})
 	return &pb.SetReminderResponse{}, nil
 }
@@ -62,8 +62,8 @@ func count(v entity.Viewer) int {
 	return user.Reminders.Count(v, nil)
 }
 
-// wake sets a timer that names no device, because the one that has made the reminder may be gone by then.
-func wake(tx *entity.Tx, key pb.ReminderKey, at int64) {
+// setTimer sets a timer that names no device, because the one that has made the reminder may be gone by then.
+func setTimer(tx *entity.Tx, key pb.ReminderKey, at int64) {
 	tx.TellAtAnonymous(key.AppendTo(nil), time.UnixMilli(at), &pb.FireReminderRequest{ConversationId: key.Conversation, Seq: key.Message})
 }
 
@@ -101,7 +101,7 @@ func fire(tx *entity.Tx, req *pb.FireReminderRequest) (*pb.FireReminderResponse,
 	switch row, ok := user.Reminders.Get(tx, key); {
 	case !ok || row.FiredAt != 0:
 	case tx.Now().UnixMilli() < row.At:
-		wake(tx, key, row.At) // The timer ran too early.
+		setTimer(tx, key, row.At) // The timer ran too early.
 	default:
 		user.Reminders.Put(tx, key, &pb.Reminder{At: row.At, FiredAt: tx.Now().UnixMilli()})
 		tx.EmitAnonymous(&pb.ReminderDue{ConversationId: req.ConversationId, Seq: req.Seq})
@@ -115,7 +115,7 @@ func clockWasAhead(tx *entity.Tx) {
 	for key, row := range user.Reminders.Scan(tx, nil) {
 		if row.FiredAt != 0 && row.At > tx.Now().UnixMilli() {
 			user.Reminders.Put(tx, key, &pb.Reminder{At: row.At})
-			wake(tx, key, row.At)
+			setTimer(tx, key, row.At)
 			changed = true
 		}
 	}

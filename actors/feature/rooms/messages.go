@@ -47,7 +47,7 @@ func say(tx *entity.Tx, req *pb.SayRequest) (*pb.SayResponse, error) {
 		return nil, err
 	}
 	spend(tx, req.Priority)
-	tx.Signal(&pb.RoomSaid{UserId: me.UserId, Content: req.Content, Priority: req.Priority, Role: runs(me.Role)})
+	tx.Signal(&pb.RoomSaid{UserId: me.UserId, Content: req.Content, Priority: req.Priority, Role: staffRank(me.Role)})
 	return &pb.SayResponse{}, nil
 }
 
@@ -114,7 +114,7 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 			continue
 		}
 		item := &pb.RoomStanding{UserId: guest.User}
-		if s := standingOf(v, guest.User); moderates || s.GetKind() >= pb.RoomStanding_ADMIN {
+		if s := statusOf(v, guest.User); moderates || s.GetKind() >= pb.RoomStanding_ADMIN {
 			item.Kind, item.Until = s.GetKind(), s.GetUntil()
 			if moderates {
 				item.Offered = s.GetOffered()

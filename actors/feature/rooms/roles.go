@@ -12,12 +12,12 @@ import (
 
 // Who runs a room has it in their list, and hears there whom they have blocked. So people are asked first.
 
-// maxParted bounds the rooms that hear of one block. In further ones the role stays, and the owner's block holds all the same.
-const maxParted = 200
+// maxRoomsPerBlock bounds the rooms that hear of one block. In further ones the role stays, and the owner's block holds all the same.
+const maxRoomsPerBlock = 200
 
 // offer leaves somebody's standing as it is, and notes the role that they can accept. Without a role it ends the offer.
 func offer(tx *entity.Tx, user string, role pb.RoomStanding_Kind) {
-	old := standingOf(tx, user)
+	old := statusOf(tx, user)
 	put(tx, &pb.RoomStanding{UserId: user, Kind: old.GetKind(), Until: old.GetUntil(), Since: old.GetSince(), Offered: role})
 }
 
@@ -26,7 +26,7 @@ func answer(tx *entity.Tx, req *pb.AnswerRoomOfferRequest) (*pb.AnswerRoomOfferR
 		return nil, err
 	}
 	me := tx.Caller().User
-	switch offered := standingOf(tx, me).GetOffered(); {
+	switch offered := statusOf(tx, me).GetOffered(); {
 	case offered == 0 || req.Accept != 0 && req.Accept != offered:
 		return nil, entity.Errorf(entity.NotFound, "this offer has ended")
 	case req.Accept == 0:
@@ -40,15 +40,15 @@ func answer(tx *entity.Tx, req *pb.AnswerRoomOfferRequest) (*pb.AnswerRoomOfferR
 // promote makes somebody an admin or the owner. A former owner becomes an admin.
 func promote(tx *entity.Tx, user string, role pb.RoomStanding_Kind) {
 	if role == pb.RoomStanding_OWNER {
-		user = crown(tx, user, censusOf(tx))
+		user = setOwner(tx, user, rosterOf(tx))
 	}
 	put(tx, &pb.RoomStanding{UserId: user, Kind: pb.RoomStanding_ADMIN})
 	room, _ := conversation.Rooms.Get(tx)
-	introduce(tx, room.OwnerId, user)
+	checkStaffBlocks(tx, room.OwnerId, user)
 }
 
-// introduce has the owner and some admins look whether one has blocked the other.
-func introduce(tx *entity.Tx, owner string, admins ...string) {
+// checkStaffBlocks has the owner and some admins look whether one has blocked the other.
+func checkStaffBlocks(tx *entity.Tx, owner string, admins ...string) {
 	for _, id := range admins {
 		tell(tx, id, pb.Role_ADMIN, owner)
 	}
@@ -57,9 +57,9 @@ func introduce(tx *entity.Tx, owner string, admins ...string) {
 	}
 }
 
-// crown makes somebody the owner, and returns the former one, whose offers end. All sessions check again, because who may be here
+// setOwner makes somebody the owner, and returns the former one, whose offers end. All sessions check again, because who may be here
 // depends on the owner.
-func crown(tx *entity.Tx, user string, all census) (former string) {
+func setOwner(tx *entity.Tx, user string, all roster) (former string) {
 	tx.SignalSubscribers(&pb.AccessChanged{})
 	for _, s := range slices.Concat(all.staff, all.asked) {
 		if s.Offered != 0 && s.UserId != user {
@@ -76,7 +76,7 @@ func crown(tx *entity.Tx, user string, all census) (former string) {
 			admins = append(admins, s.UserId)
 		}
 	}
-	introduce(tx, user, admins...)
+	checkStaffBlocks(tx, user, admins...)
 	return former
 }
 
@@ -96,7 +96,7 @@ func younger(tx *entity.Tx, changed *pb.AgeChanged) error {
 }
 
 func tellOwnRooms(tx *entity.Tx, req *pb.PartInRoomRequest) {
-	left := maxParted
+	left := maxRoomsPerBlock
 	for key := range ownRooms.Scan(tx, nil) {
 		if left--; left < 0 {
 			break
@@ -114,7 +114,7 @@ func part(tx *entity.Tx, req *pb.PartInRoomRequest) (*pb.PartInRoomResponse, err
 		tx.SignalSubscribers(&pb.AccessChanged{})
 	}
 	for _, pair := range [][2]string{{req.UserId, req.Blocked}, {req.Blocked, req.UserId}} {
-		switch s := standingOf(tx, pair[1]); {
+		switch s := statusOf(tx, pair[1]); {
 		case pair[0] != room.GetOwnerId():
 		case s.GetKind() == pb.RoomStanding_ADMIN:
 			put(tx, &pb.RoomStanding{UserId: s.UserId})
@@ -132,13 +132,13 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if !ok || keyOf(tx, room.OwnerId).User != req.User {
 		return nil
 	}
-	all := censusOf(tx)
+	all := rosterOf(tx)
 	all.staff = slices.DeleteFunc(all.staff, func(s *pb.RoomStanding) bool { return s.Kind == pb.RoomStanding_OWNER })
 	if len(all.staff) == 0 {
 		disband(tx)
 		return nil
 	}
 	conversation.RoomStatuses.Delete(tx, pb.RoomStandingKey{User: req.User}) // Now, so that there are never two owners.
-	crown(tx, slices.MinFunc(all.staff, func(a, b *pb.RoomStanding) int { return cmp.Compare(a.Since, b.Since) }).UserId, all)
+	setOwner(tx, slices.MinFunc(all.staff, func(a, b *pb.RoomStanding) int { return cmp.Compare(a.Since, b.Since) }).UserId, all)
 	return nil
 }

@@ -49,8 +49,8 @@ var Feature = entity.Feature{Name: "rooms", Parts: []entity.Part{
 
 var ownRooms = entity.TableBy[pb.OwnRoomKey]()
 
-// ownAtOnce is the number of rooms in a page of Own: more than most people run.
-const ownAtOnce = 20
+// ownRoomsPage is the number of rooms in a page of Own: more than most people run.
+const ownRoomsPage = 20
 
 // create needs no permission: anybody may create a room.
 func create(tx *entity.Tx, req *pb.CreateRoomRequest) (*pb.CreateRoomResponse, error) {
@@ -86,7 +86,7 @@ func get(v *entity.View, _ *pb.GetRoomRequest) (*pb.GetRoomResponse, error) {
 		return nil, err
 	}
 	_, count := v.Occupants(0, 0)
-	mine := standingOf(v, v.Caller().User)
+	mine := statusOf(v, v.Caller().User)
 	return &pb.GetRoomResponse{Room: infoOf(v), People: uint32(count), Standing: mine.GetKind(), Until: mine.GetUntil(), Offered: mine.GetOffered()}, nil
 }
 
@@ -138,7 +138,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRoomRequest) (*pb.DissolveRoomRespons
 	if err := conversation.RequireOwner(me, "dissolve the room"); err != nil {
 		return nil, err
 	}
-	for _, s := range censusOf(tx).staff {
+	for _, s := range rosterOf(tx).staff {
 		tell(tx, s.UserId, pb.Role_ROLE_UNSPECIFIED)
 	}
 	disband(tx)
@@ -155,7 +155,7 @@ func disband(tx *entity.Tx) {
 }
 
 func own(v *entity.View, req *pb.OwnRoomsRequest) (*pb.OwnRoomsResponse, error) {
-	after, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, ownAtOnce), ownAtOnce))
+	after, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, ownRoomsPage), ownRoomsPage))
 	if err != nil {
 		return nil, err
 	}

@@ -15,8 +15,8 @@ import (
 const (
 	// maxAdmins is the number of admins besides the owner, as in Easemob. Those who were asked to be one count, too.
 	maxAdmins = 99
-	// maxStandings bounds the other standings. A Step counts them, and step_reads is at least 2,000.
-	maxStandings = 1500
+	// maxStatuses bounds the other standings. A Step counts them, and step_reads is at least 2,000.
+	maxStatuses = 1500
 	// maxMute is the longest mute that ends by itself.
 	maxMute = 366 * 24 * time.Hour
 	// allowList is the id of the custom role that lets people speak while all are muted.
@@ -66,24 +66,24 @@ func rankOf(kind pb.RoomStanding_Kind) pb.Role {
 	return pb.Role_MEMBER
 }
 
-// runs returns the rank of an admin or the owner, and none for others.
-func runs(rank pb.Role) pb.Role {
+// staffRank returns the rank of an admin or the owner, and none for others.
+func staffRank(rank pb.Role) pb.Role {
 	if rank < pb.Role_ADMIN {
 		return pb.Role_ROLE_UNSPECIFIED
 	}
 	return rank
 }
 
-// standingOf returns the standing that somebody has now, or nil.
-func standingOf(v entity.Viewer, user string) *pb.RoomStanding {
-	if s := conversation.RoomStatusOf(v, user); s != nil && !over(v, s) {
+// statusOf returns the standing that somebody has now, or nil.
+func statusOf(v entity.Viewer, user string) *pb.RoomStanding {
+	if s := conversation.RoomStatusOf(v, user); s != nil && !muteExpired(v, s) {
 		return s
 	}
 	return nil
 }
 
-// over reports whether a mute has ended. Its row is swept within an hour.
-func over(v entity.Viewer, s *pb.RoomStanding) bool {
+// muteExpired reports whether a mute has ended. Its row is swept within an hour.
+func muteExpired(v entity.Viewer, s *pb.RoomStanding) bool {
 	return s.Until != 0 && s.Until <= v.Now().UnixMilli()
 }
 
@@ -105,7 +105,7 @@ func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStan
 	case lasts > maxMute || lasts > 0 && req.Kind != pb.RoomStanding_MUTED:
 		return nil, entity.Errorf(entity.Invalid, "only a mute has a time, of up to %s", conversation.FormatDuration(maxMute))
 	}
-	old := standingOf(tx, req.UserId)
+	old := statusOf(tx, req.UserId)
 	if old.GetKind() == req.Kind && old.GetUntil() == 0 && old.GetOffered() == 0 && lasts == 0 {
 		return &pb.SetRoomStandingResponse{}, nil // Nothing changes.
 	}
@@ -113,7 +113,7 @@ func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStan
 		return nil, err
 	}
 	if old == nil && req.Kind < pb.RoomStanding_ADMIN {
-		if err := requireSomebody(tx, req.UserId); err != nil {
+		if err := requireExistingUser(tx, req.UserId); err != nil {
 			return nil, err
 		}
 	}
@@ -158,9 +158,9 @@ func maySet(tx *entity.Tx, me *pb.Member, req *pb.SetRoomStandingRequest, standi
 	return entity.Errorf(entity.Denied, "only somebody whom you see in the room can be given a role")
 }
 
-// requireSomebody returns an error for a made-up id, for which a standing would leave an account. A server key may name people
+// requireExistingUser returns an error for a made-up id, for which a standing would leave an account. A server key may name people
 // before they come.
-func requireSomebody(tx *entity.Tx, id string) error {
+func requireExistingUser(tx *entity.Tx, id string) error {
 	if there, err := sees(tx, id); err != nil || there {
 		return err
 	}
@@ -179,23 +179,23 @@ func requireSpace(tx *entity.Tx, req *pb.SetRoomStandingRequest) error {
 	case req.Kind == pb.RoomStanding_KIND_UNSPECIFIED, max(row.GetKind(), row.GetOffered()) >= pb.RoomStanding_ADMIN, had && req.Kind < pb.RoomStanding_ADMIN:
 		return nil
 	}
-	switch all := censusOf(tx); {
+	switch all := rosterOf(tx); {
 	case req.Kind == pb.RoomStanding_ADMIN && len(all.staff)+len(all.asked) > maxAdmins:
 		return entity.Errorf(entity.TooLarge, "a room can have at most %d admins", maxAdmins)
-	case req.Kind < pb.RoomStanding_ADMIN && all.others >= maxStandings:
-		return entity.Errorf(entity.TooLarge, "at most %d people can be banned, muted or on the allow-list; lift some of that first", maxStandings)
+	case req.Kind < pb.RoomStanding_ADMIN && all.others >= maxStatuses:
+		return entity.Errorf(entity.TooLarge, "at most %d people can be banned, muted or on the allow-list; lift some of that first", maxStatuses)
 	}
 	return nil
 }
 
-// A census has the standings of a room. A Step can read them only once.
-type census struct {
+// A roster has the standings of a room. A Step can read them only once.
+type roster struct {
 	staff  []*pb.RoomStanding // The owner and the admins.
 	asked  []*pb.RoomStanding // Those who were asked to be an admin.
 	others int
 }
 
-func censusOf(v entity.Viewer) (all census) {
+func rosterOf(v entity.Viewer) (all roster) {
 	for _, s := range conversation.RoomStatuses.Scan(v, nil) {
 		switch {
 		case s.Kind >= pb.RoomStanding_ADMIN:
@@ -217,7 +217,7 @@ func put(tx *entity.Tx, s *pb.RoomStanding) {
 	} else {
 		conversation.RoomStatuses.Put(tx, key, s)
 	}
-	tell(tx, s.UserId, runs(rankOf(s.Kind)))
+	tell(tx, s.UserId, staffRank(rankOf(s.Kind)))
 	tx.SignalTo([]uint64{key.User}, &pb.RoomStandingChanged{Kind: s.Kind, Until: s.Until, Offered: s.Offered})
 }
 
@@ -239,13 +239,13 @@ func standings(v *entity.View, req *pb.RoomStandingsRequest) (*pb.RoomStandingsR
 	}
 	rows := conversation.RoomStatuses.ScanAfter(v, nil, pb.RoomStandingKey{User: after})
 	page, cursor := entity.TakePage(rows, limit, func(k pb.RoomStandingKey) uint64 { return k.User })
-	return &pb.RoomStandingsResponse{People: slices.DeleteFunc(page, func(s *pb.RoomStanding) bool { return over(v, s) }), Cursor: cursor}, nil
+	return &pb.RoomStandingsResponse{People: slices.DeleteFunc(page, func(s *pb.RoomStanding) bool { return muteExpired(v, s) }), Cursor: cursor}, nil
 }
 
 // check verifies that a room has one owner, and nothing that could be a message or a member.
 func check(v *entity.View, report func(sentence string)) {
 	room, exists := conversation.Rooms.Get(v)
-	all := censusOf(v)
+	all := rosterOf(v)
 	owners := slices.DeleteFunc(slices.Clone(all.staff), func(s *pb.RoomStanding) bool { return s.Kind != pb.RoomStanding_OWNER })
 	switch info := conversation.Of(v); {
 	case exists && (len(owners) != 1 || owners[0].UserId != room.OwnerId):

@@ -25,17 +25,17 @@ const (
 	sharedThreads = 600
 )
 
-// A forums has the tribes and pages in a search of all dialogs.
-type forums struct {
+// A threadBudget has the tribes and pages in a search of all dialogs.
+type threadBudget struct {
 	threads   map[uint64]uint32 // of each, up to latestThreads
 	discussed int               // how many have any
 	share     uint32            // of threads, for each
 	searched  uint32            // threads, in all
 }
 
-// forumsAmong gives each the same share. What one does not need goes to the others.
-func forumsAmong(v *entity.View, ids []uint64) forums {
-	f := forums{threads: map[uint64]uint32{}, share: latestThreads}
+// newThreadBudget gives each the same share. What one does not need goes to the others.
+func newThreadBudget(v *entity.View, ids []uint64) threadBudget {
+	f := threadBudget{threads: map[uint64]uint32{}, share: latestThreads}
 	count := func(id uint64) {
 		if slices.Contains(ids, id) {
 			said, _ := entity.Ask[*pb.SearchThreadsResponse](v, &pb.SearchThreadsRequest{ConversationId: id}) // Its part gets the error, too.
@@ -62,8 +62,8 @@ func forumsAmong(v *entity.View, ids []uint64) forums {
 }
 
 // allot says in a request how much of its posts and comments a conversation may read.
-func (f forums) allot(req *pb.SearchPartRequest) {
-	req.Threads, req.Most.Comments = f.share, max(leastComments, pageComments/uint32(2+2*f.discussed))
+func (f threadBudget) allot(req *pb.SearchPartRequest) {
+	req.Threads, req.Most.Comments = f.share, max(minComments, pageComments/uint32(2+2*f.discussed))
 	if n, is := f.threads[req.ConversationId]; is {
 		req.Most.Rows = max(req.Most.Rows, pageRows/uint32(len(f.threads)))
 		req.Most.Comments = max(req.Most.Comments, pageComments*min(n, f.share)/max(1, f.searched))
@@ -146,7 +146,7 @@ func addComments(v *entity.View, reach entity.ReadScope, req *pb.SearchPartReque
 func inThread(v *entity.View, req *pb.SearchPartRequest, post uint64, at int64, limit int, rows uint32) *pb.SearchPartResponse {
 	ask := &pb.SearchPartRequest{
 		ConversationId: v.ThreadNumber(v.Self().ID, post), Sought: req.Sought, Forgive: req.Forgive, Limit: uint32(limit), FromAbove: true,
-		Most: &pb.SearchEffort{Rows: max(leastRows, rows), Misses: req.Most.Misses, Fresh: req.Most.Fresh, Bytes: req.Most.Bytes},
+		Most: &pb.SearchEffort{Rows: max(minRows, rows), Misses: req.Most.Misses, Fresh: req.Most.Fresh, Bytes: req.Most.Bytes},
 	}
 	if post+1 == req.BeforeSeq {
 		ask.BeforeSeq = req.BeforeComment

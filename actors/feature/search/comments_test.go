@@ -28,7 +28,7 @@ func (n *node) excerpts(user string, in uint64, sought *pb.Sought, limit uint32)
 	return all
 }
 
-func TestCommentsAreFoundOnceAtThePlaceOfTheirPost(t *testing.T) {
+func TestComments_FoundOnceAtPostPosition(t *testing.T) {
 	n := newNode(t)
 	in, group := n.tribe("ann", "bob"), n.group("ann", "bob")
 	var want []string
@@ -60,7 +60,7 @@ func TestCommentsAreFoundOnceAtThePlaceOfTheirPost(t *testing.T) {
 	}
 }
 
-func TestACommentIsFoundOnlyByWhoeverMayReadIt(t *testing.T) {
+func TestComments_FoundOnlyByReaders(t *testing.T) {
 	n := newNode(t)
 	in := n.tribe("ann", "bob")
 	for _, who := range []string{"cat", "dan", "eve"} {
@@ -82,7 +82,7 @@ func TestACommentIsFoundOnlyByWhoeverMayReadIt(t *testing.T) {
 }
 
 // The comments are hidden by a block, or with their post. There are more than a page looks at.
-func TestHiddenCommentsChangeNoPage(t *testing.T) {
+func TestComments_HiddenDoNotAffectPaging(t *testing.T) {
 	n := newNode(t)
 	in := n.tribe("ann", "eve")
 	do[*pb.JoinResponse](n, "bob", &pb.JoinRequest{ConversationId: in})
@@ -112,7 +112,7 @@ func TestHiddenCommentsChangeNoPage(t *testing.T) {
 	n.wantFound("eve", "pregnant", 0)
 }
 
-func TestOlderThreadsAreSearchedWithinTheirTribeAndTimesAreThoseOfTheComments(t *testing.T) {
+func TestComments_OldThreadsFoundWithinTribeByCommentTime(t *testing.T) {
 	n := newNode(t)
 	in := n.tribe("ann", "bob")
 	old := n.discuss("ann", in, "first", pb.Readers_MEMBERS)
@@ -142,7 +142,7 @@ func TestOlderThreadsAreSearchedWithinTheirTribeAndTimesAreThoseOfTheComments(t 
 	}
 }
 
-func TestAPageCanEndInsideAThread(t *testing.T) {
+func TestComments_PageCanEndInsideThread(t *testing.T) {
 	n := newNode(t)
 	in := n.tribe("ann", "bob")
 	thread := n.discuss("ann", in, "needle above", pb.Readers_MEMBERS)
@@ -158,7 +158,7 @@ func TestAPageCanEndInsideAThread(t *testing.T) {
 	}
 }
 
-func TestManyTribesShareOnePage(t *testing.T) {
+func TestComments_TribesSharePageBudget(t *testing.T) {
 	n := newNode(t)
 	n.say("bob", n.group("bob"), 1, "needle in an old chat")
 	for i := range 20 {
@@ -176,7 +176,7 @@ func TestManyTribesShareOnePage(t *testing.T) {
 	}
 }
 
-func TestASmallTribeIsSearchedBehindALongThread(t *testing.T) {
+func TestComments_LongThreadDoesNotStarveSmallTribe(t *testing.T) {
 	n := newNode(t)
 	small, busy := n.tribe("ann", "bob"), do[*pb.CreateTribeResponse](n, "bob", &pb.CreateTribeRequest{RequestId: "1", Name: "Busy"}).ConversationId
 	for range 200 {

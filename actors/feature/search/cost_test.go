@@ -18,7 +18,7 @@ func (n *node) effort(user string, in uint64, words string) entity.Result {
 }
 
 // What is read takes time, and from that somebody could guess a hidden word letter by letter.
-func TestASearchReadsTheSameWhateverHiddenPostsSay(t *testing.T) {
+func TestCost_IndependentOfHiddenPosts(t *testing.T) {
 	for _, later := range []int{0, 40} { // in the log, and in the index
 		n := newNode(t)
 		in := n.tribe("ann", "eve")
@@ -47,7 +47,7 @@ func TestASearchReadsTheSameWhateverHiddenPostsSay(t *testing.T) {
 	}
 }
 
-func TestAQueryThatTakesTooLongEnds(t *testing.T) {
+func TestCost_SlowQueryTimesOut(t *testing.T) {
 	n := newNode(t)
 	in := n.group("ann")
 	n.say("ann", in, 600, "hello") // Not in the index, so all are read.
@@ -82,7 +82,7 @@ func BenchmarkTribe(b *testing.B) {
 }
 
 // Eve's words would fill a row to the brim. If a hidden post has one of them, too, that must not leave more room for the others.
-func TestAHiddenPostDoesNotChangeWhatTheIndexHasOfOthers(t *testing.T) {
+func TestIndex_HiddenPostDoesNotAffectOthers(t *testing.T) {
 	listed := func(secret string) (words int) {
 		n := newNode(t)
 		in := n.tribe("ann", "eve")
@@ -104,7 +104,7 @@ func TestAHiddenPostDoesNotChangeWhatTheIndexHasOfOthers(t *testing.T) {
 	}
 }
 
-func TestASearchReadsTheSameWhateverWasEditedAfterSomebodyLeft(t *testing.T) {
+func TestCost_IndependentOfEditsAfterLeaving(t *testing.T) {
 	for _, later := range []int{0, 40} { // in the log, and in the index
 		n := newNode(t)
 		in := n.group("ann", "eve")

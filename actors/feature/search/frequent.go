@@ -78,8 +78,8 @@ func rate(v *entity.View, req *pb.RateDialogRequest) (*pb.RateDialogResponse, er
 		return resp, nil
 	}
 	var own []uint64
-	w := &walk{v: v, phrases: &text.Query{}, author: me.Number, yield: func(seq uint64) bool { own = append(own, seq); return true }}
-	w.most = &pb.SearchEffort{Rows: ratedBlocks, Misses: leastMisses, Fresh: leastFresh, Bytes: 8 * leastBytes}
+	w := &scanner{v: v, phrases: &text.Query{}, author: me.Number, yield: func(seq uint64) bool { own = append(own, seq); return true }}
+	w.budget = &pb.SearchEffort{Rows: ratedBlocks, Misses: minMisses, Fresh: minFresh, Bytes: 8 * minBytes}
 	w.run(me.Readable, v.Head().Seq+1)
 	for counted := 0; counted < len(own); {
 		many := min(1+counted/4, len(own)-counted)

@@ -36,7 +36,7 @@ type node struct {
 	host     *host.Host
 	tenant   entity.Tenant
 	requests int
-	chores   int // MaxChores
+	maxJobs  int // MaxChores
 
 	atSync atomic.Pointer[func()] // runs before each fsync of the index
 }
@@ -91,7 +91,7 @@ func (n *node) start(withIndex bool) {
 	n.must(err)
 	cfg := host.Config{Registry: reg, Storage: n.db, Clock: &n.clock, TrustClock: true, Log: log, Tenants: map[string]*entity.Policy{"acme": &n.policy, "other": &n.policy}, Fatal: fatal, IndexPaused: func() bool { return true }}
 	if withIndex {
-		cfg.Index, cfg.MaxIndexJobs = n.index, n.chores
+		cfg.Index, cfg.MaxIndexJobs = n.index, n.maxJobs
 	}
 	n.reader, err = host.Open(cfg)
 	n.must(err)
@@ -239,8 +239,8 @@ func rowsOf(n *node, view entity.Reader) (all []entity.Write) {
 	return all
 }
 
-// stands reports whether the log has a message with a word, whoever may read it.
-func (n *node) stands(in, seq uint64, word string) bool {
+// logHas reports whether the log has a message with a word, whoever may read it.
+func (n *node) logHas(in, seq uint64, word string) bool {
 	view := n.db.Snapshot()
 	e, err := n.host.Registry.EventAt(view, entity.JournalEntry{Ref: entity.Conversation(n.tenant, in), Seq: seq}, &n.policy)
 	n.must(errors.Join(err, view.Close()))

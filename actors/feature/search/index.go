@@ -27,17 +27,17 @@ const (
 	indexVersion = 3
 
 	blockSeqs = 256
-	shelves   = 32
-	// markShelf has the terms that are no words, but say who has written a message, of which kind it is, and whether it was edited.
-	markShelf = shelves - 1
+	buckets   = 32
+	// metaBucket has the terms that are no words, but say who has written a message, of which kind it is, and whether it was edited.
+	metaBucket = buckets - 1
 
-	// maxFresh is how many events a log may have that are not in the index; searches read them in the log. The rows of the last block
+	// maxUnindexed is how many events a log may have that are not in the index; searches read them in the log. The rows of the last block
 	// are written anew each time. 32 cost a search 30 µs for each conversation.
-	maxFresh = 32
+	maxUnindexed = 32
 	// updateBytes is after how many bytes of messages and rows an update ends. 1 MiB: about 30 ms.
 	updateBytes = 1 << 20
-	// readAtOnce is the number of new events that are read between two looks at updateBytes.
-	readAtOnce = 64
+	// readBatch is the number of new events that are read between two looks at updateBytes.
+	readBatch = 64
 	// shareBytes is how much of a row one message may take, which bounds the cost of an edit. 512: enough for a long article. If it has
 	// more terms it gets anyTerm, which every word of the shelf finds. A bound for the whole row would betray hidden words (300).
 	shareBytes = 512
@@ -47,33 +47,33 @@ const (
 )
 
 // throughKey is the key of the row with the last seq that the index has.
-func throughKey() []byte { return []byte{shelves} }
+func throughKey() []byte { return []byte{buckets} }
 
 func indexedThrough(v *entity.View) uint64 {
 	through, _ := binary.Uvarint(v.IndexRow(throughKey()))
 	return through
 }
 
-func blockKey(shelf byte, block uint64) []byte {
-	return binary.BigEndian.AppendUint64([]byte{shelf}, block)
+func blockKey(bucket byte, block uint64) []byte {
+	return binary.BigEndian.AppendUint64([]byte{bucket}, block)
 }
 
-func shelfOf(term []byte) byte {
+func bucketOf(term []byte) byte {
 	if term[0] < ' ' {
-		return markShelf
+		return metaBucket
 	}
 	first, _ := utf8.DecodeRune(term)
-	return byte(first % markShelf)
+	return byte(first % metaBucket)
 }
 
-func authorMark(number uint32) []byte     { return binary.BigEndian.AppendUint32([]byte{1}, number) }
-func kindMark(kind pb.Sought_Kind) []byte { return []byte{2, byte(kind)} }
-func editedMark() []byte                  { return []byte{3} }
+func authorTerm(number uint32) []byte     { return binary.BigEndian.AppendUint32([]byte{1}, number) }
+func kindTerm(kind pb.Sought_Kind) []byte { return []byte{2, byte(kind)} }
+func editedTerm() []byte                  { return []byte{3} }
 
 // update implements entity.Index.
 func update(v *entity.View, news *entity.IndexDelta) (writes []entity.Write, more bool) {
 	stored := indexedThrough(v)
-	u := &updating{v: v, stored: stored, blocks: map[uint64]*block{}}
+	u := &indexUpdate{v: v, stored: stored, blocks: map[uint64]*block{}}
 	var later []uint64
 	for i, seq := range news.Changes {
 		if u.bytes-u.rowBytes >= updateBytes {
@@ -83,7 +83,7 @@ func update(v *entity.View, news *entity.IndexDelta) (writes []entity.Write, mor
 		from, to, known := changedBy(v.Event(seq))
 		if !known { // The index is further behind than the log keeps changes.
 			news.Changes = nil
-			return []entity.Write{{Key: []byte{0}, End: []byte{shelves + 1}}}, true
+			return []entity.Write{{Key: []byte{0}, End: []byte{buckets + 1}}}, true
 		}
 		// Their order does not matter. So all changes of a block are made while its rows are at hand, or each would cost all of them.
 		if atHand := from/blockSeqs == to/blockSeqs && u.blocks[from/blockSeqs] != nil; atHand || u.bytes < updateBytes {
@@ -93,20 +93,20 @@ func update(v *entity.View, news *entity.IndexDelta) (writes []entity.Write, mor
 		}
 	}
 	news.Changes = later
-	if len(news.Changes) > 0 || min(news.Last, v.Head().Seq) < stored+maxFresh {
+	if len(news.Changes) > 0 || min(news.Last, v.Head().Seq) < stored+maxUnindexed {
 		return u.writes(), len(news.Changes) > 0
 	}
 	through := stored
 	for through < v.Head().Seq && (through == stored || u.bytes < updateBytes) {
 		from := through + 1
-		through = min(v.Head().Seq, (from/readAtOnce+1)*readAtOnce-1)
-		u.renew(from, through)
+		through = min(v.Head().Seq, (from/readBatch+1)*readBatch-1)
+		u.reindex(from, through)
 	}
 	return append(u.writes(), entity.Write{Key: throughKey(), Val: binary.AppendUvarint(nil, through)}), through < v.Head().Seq
 }
 
-// An updating collects what an update changes.
-type updating struct {
+// An indexUpdate collects what an update changes.
+type indexUpdate struct {
 	v        *entity.View
 	stored   uint64 // the last seq that the stored rows have
 	blocks   map[uint64]*block
@@ -119,15 +119,15 @@ type updating struct {
 // A block has the messages that an update enters into one.
 type block struct {
 	postings
-	entered  offsets
-	unlisted [shelves]offsets // those with more terms than their share
-	changed  offsets          // those that the stored rows may have
-	rows     *[shelves][]byte // as they are stored; nil: there are no such messages
+	entered  offsetSet
+	unlisted [buckets]offsetSet // those with more terms than their share
+	changed  offsetSet          // those that the stored rows may have
+	rows     *[buckets][]byte   // as they are stored; nil: there are no such messages
 }
 
 // change takes in a change of the messages in [from, through]. It reads two blocks at most: a longer range has expired,
 // and the blocks between its ends are deleted unread.
-func (u *updating) change(from, through uint64) {
+func (u *indexUpdate) change(from, through uint64) {
 	if from/blockSeqs+1 < through/blockSeqs {
 		skim(u.v, from, through, func(seq uint64, _ uint32, _ []byte) bool {
 			from = seq + 1 // A closed side keeps the beginning of what was cleared, as it is.
@@ -136,18 +136,18 @@ func (u *updating) change(from, through uint64) {
 	}
 	first, end := from/blockSeqs+1, through/blockSeqs
 	if first >= end {
-		u.renew(from, through)
+		u.reindex(from, through)
 		return
 	}
-	u.renew(from, first*blockSeqs-1)
-	u.renew(end*blockSeqs, through)
-	for shelf := range byte(shelves) {
-		u.dropped = append(u.dropped, entity.Write{Key: blockKey(shelf, first), End: blockKey(shelf, end)})
+	u.reindex(from, first*blockSeqs-1)
+	u.reindex(end*blockSeqs, through)
+	for bucket := range byte(buckets) {
+		u.dropped = append(u.dropped, entity.Write{Key: blockKey(bucket, first), End: blockKey(bucket, end)})
 	}
 }
 
-// renew enters the messages in [from, through] as the log has them.
-func (u *updating) renew(from, through uint64) {
+// reindex enters the messages in [from, through] as the log has them.
+func (u *indexUpdate) reindex(from, through uint64) {
 	for from <= through {
 		number := from / blockSeqs
 		last := min(through, (number+1)*blockSeqs-1)
@@ -157,20 +157,20 @@ func (u *updating) renew(from, through uint64) {
 			u.blocks[number] = b
 		}
 		if from <= u.stored {
-			u.takeOut(b, from, last)
+			u.invalidate(b, from, last)
 		}
 		u.read(b, from, last)
 		from = last + 1
 	}
 }
 
-// takeOut notes that the stored lists of a block are wrong about the messages in [from, through].
-func (u *updating) takeOut(b *block, from, through uint64) {
+// invalidate notes that the stored lists of a block are wrong about the messages in [from, through].
+func (u *indexUpdate) invalidate(b *block, from, through uint64) {
 	if b.rows == nil {
-		b.rows = new([shelves][]byte)
-		for shelf := range byte(shelves) {
-			b.rows[shelf] = u.v.IndexRow(blockKey(shelf, from/blockSeqs))
-			u.bytes, u.rowBytes = u.bytes+len(b.rows[shelf]), u.rowBytes+len(b.rows[shelf])
+		b.rows = new([buckets][]byte)
+		for bucket := range byte(buckets) {
+			b.rows[bucket] = u.v.IndexRow(blockKey(bucket, from/blockSeqs))
+			u.bytes, u.rowBytes = u.bytes+len(b.rows[bucket]), u.rowBytes+len(b.rows[bucket])
 		}
 	}
 	for seq := from; seq <= through; seq++ {
@@ -179,7 +179,7 @@ func (u *updating) takeOut(b *block, from, through uint64) {
 }
 
 // read adds the terms of the messages in [from, through] to their block.
-func (u *updating) read(b *block, from, through uint64) {
+func (u *indexUpdate) read(b *block, from, through uint64) {
 	u.bytes += blockSeqs // Also a look at nothing takes time.
 	skim(u.v, from, through, func(seq uint64, author uint32, body []byte) bool {
 		sent := messageIn(body)
@@ -187,13 +187,13 @@ func (u *updating) read(b *block, from, through uint64) {
 			return true
 		}
 		if author != 0 {
-			b.add(authorMark(author), seq)
+			b.add(authorTerm(author), seq)
 		}
 		if sent.Edited != 0 {
-			b.add(editedMark(), seq)
+			b.add(editedTerm(), seq)
 		}
 		for _, kind := range kindsOf(sent.Content) {
-			b.add(kindMark(kind), seq)
+			b.add(kindTerm(kind), seq)
 		}
 		u.text.SplitAndJoin(textOf(sent.Content))
 		b.addText(&u.text, seq)
@@ -202,31 +202,31 @@ func (u *updating) read(b *block, from, through uint64) {
 }
 
 func (b *block) addText(text *text.Terms, seq uint64) {
-	var taken [shelves]int
+	var taken [buckets]int
 	for i := range text.Len() {
 		term := text.At(i)
-		if shelf := shelfOf(term); taken[shelf]+len(term)+postingBytes > shareBytes {
-			b.unlisted[shelf].add(byte(seq))
+		if bucket := bucketOf(term); taken[bucket]+len(term)+postingBytes > shareBytes {
+			b.unlisted[bucket].add(byte(seq))
 		} else if b.add(term, seq) {
-			taken[shelf] += len(term) + postingBytes
+			taken[bucket] += len(term) + postingBytes
 		}
 	}
 }
 
 // writes returns the rows that have changed.
-func (u *updating) writes() (all []entity.Write) {
+func (u *indexUpdate) writes() (all []entity.Write) {
 	for _, number := range slices.Sorted(maps.Keys(u.blocks)) {
 		b := u.blocks[number]
-		for shelf, fresh := range b.byShelf() {
-			key := blockKey(byte(shelf), number)
+		for bucket, fresh := range b.byBucket() {
+			key := blockKey(byte(bucket), number)
 			var old []byte
 			switch {
 			case b.rows != nil:
-				old = b.rows[shelf]
+				old = b.rows[bucket]
 			case fresh != nil && number*blockSeqs <= u.stored:
 				old = u.v.IndexRow(key)
 			}
-			if row := b.merge(old, fresh, b.unlisted[shelf]); !bytes.Equal(row, old) {
+			if row := b.merge(old, fresh, b.unlisted[bucket]); !bytes.Equal(row, old) {
 				all = append(all, entity.Write{Key: key, Val: row})
 			}
 		}
@@ -235,24 +235,24 @@ func (u *updating) writes() (all []entity.Write) {
 }
 
 // merge returns a stored row without the changed messages, and with the fresh lists of its shelf. It uses those up.
-func (b *block) merge(old []byte, fresh []*posting, unlisted offsets) (row []byte) {
-	put := func(term []byte, set offsets) {
+func (b *block) merge(old []byte, fresh []*postingList, unlisted offsetSet) (row []byte) {
+	put := func(term []byte, set offsetSet) {
 		if string(term) == anyTerm {
-			unlisted.join(set)
+			unlisted.union(set)
 		} else if set.count() > 0 {
 			row = appendPosting(row, term, set)
 		}
 	}
 	for len(old) > 0 {
 		term, messages, rest := cutPosting(old)
-		var set offsets
+		var set offsetSet
 		for _, offset := range messages {
 			set.add(offset)
 		}
-		set.drop(b.changed)
+		set.subtract(b.changed)
 		if i, ok := b.places[string(term)]; ok {
-			set.join(b.all[i].set)
-			b.all[i].set = offsets{}
+			set.union(b.all[i].set)
+			b.all[i].set = offsetSet{}
 		}
 		put(term, set)
 		old = rest
@@ -299,17 +299,17 @@ func messageIn(body []byte) *pb.MessageSent {
 // A postings has the messages of a block for each term.
 type postings struct {
 	places map[string]int // in all
-	all    []posting
+	all    []postingList
 }
 
-type posting struct {
+type postingList struct {
 	term string
-	set  offsets
+	set  offsetSet
 }
 
-func appendPosting(row, term []byte, set offsets) []byte {
+func appendPosting(row, term []byte, set offsetSet) []byte {
 	row = append(append(append(row, byte(len(term))), term...), byte(set.count()-1))
-	for offset := range set.downwards() {
+	for offset := range set.descending() {
 		row = append(row, offset)
 	}
 	return row
@@ -318,16 +318,16 @@ func appendPosting(row, term []byte, set offsets) []byte {
 func (p *postings) add(term []byte, seq uint64) (isNew bool) {
 	i, ok := p.places[string(term)]
 	if !ok {
-		i, p.all = len(p.all), append(p.all, posting{term: string(term)})
+		i, p.all = len(p.all), append(p.all, postingList{term: string(term)})
 		p.places[p.all[i].term] = i
 	}
 	return p.all[i].set.add(byte(seq))
 }
 
-func (p *postings) byShelf() (lists [shelves][]*posting) {
+func (p *postings) byBucket() (lists [buckets][]*postingList) {
 	for i := range p.all {
-		shelf := shelfOf([]byte(p.all[i].term))
-		lists[shelf] = append(lists[shelf], &p.all[i])
+		bucket := bucketOf([]byte(p.all[i].term))
+		lists[bucket] = append(lists[bucket], &p.all[i])
 	}
 	return lists
 }
@@ -341,12 +341,12 @@ func cutPosting(row []byte) (term, messages, rest []byte) {
 
 // blockRows yields the rows of the blocks in [first, end) that have the terms which a word can find.
 func blockRows(v *entity.View, w *text.Word, first, end uint64, yield func(block uint64, row []byte)) {
-	shelf := shelfOf(w.Term)
-	v.ScanIndex(blockKey(shelf, first), blockKey(shelf, end), func(key, row []byte) { yield(binary.BigEndian.Uint64(key[1:]), row) })
+	bucket := bucketOf(w.Term)
+	v.ScanIndex(blockKey(bucket, first), blockKey(bucket, end), func(key, row []byte) { yield(binary.BigEndian.Uint64(key[1:]), row) })
 }
 
 // findIn returns the messages that a word finds in a row.
-func findIn(row []byte, w *text.Word, known *text.StemCache) (set offsets) {
+func findIn(row []byte, w *text.Word, known *text.StemCache) (set offsetSet) {
 	for len(row) > 0 {
 		term, messages, rest := cutPosting(row)
 		if string(term) == anyTerm || w.Matches(term, known) {
@@ -363,7 +363,7 @@ func findIn(row []byte, w *text.Word, known *text.StemCache) (set offsets) {
 func authorsIn(row []byte) (authors [blockSeqs]uint32) {
 	for len(row) > 0 {
 		term, messages, rest := cutPosting(row)
-		if number, is := bytes.CutPrefix(term, authorMark(0)[:1]); is {
+		if number, is := bytes.CutPrefix(term, authorTerm(0)[:1]); is {
 			for _, offset := range messages {
 				authors[offset] = binary.BigEndian.Uint32(number)
 			}

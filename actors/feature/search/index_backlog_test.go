@@ -32,7 +32,7 @@ func (n *node) flood(groups int) (all []uint64) {
 }
 
 // The clock makes each piece of work take a whole commit of the index, so that commits can be counted.
-func TestAFloodDoesNotKeepOthersOutOfTheIndex(t *testing.T) {
+func TestIndex_FloodDoesNotStarveOthers(t *testing.T) {
 	for _, tenant := range []string{"acme", "other"} {
 		t.Run("from "+tenant, func(t *testing.T) {
 			n := newNode(t)
@@ -52,7 +52,7 @@ func TestAFloodDoesNotKeepOthersOutOfTheIndex(t *testing.T) {
 	}
 }
 
-func TestWhatWaitsForTheIndexSurvivesAPowerCut(t *testing.T) {
+func TestIndex_BacklogSurvivesPowerCut(t *testing.T) {
 	n := newNode(t)
 	in := n.group("ann")
 	seq := n.say("ann", in, 1, "secret")
@@ -71,7 +71,7 @@ func TestWhatWaitsForTheIndexSurvivesAPowerCut(t *testing.T) {
 	n.wantFound("ann", "heron", 40)
 }
 
-func TestDeletedWordsLeaveAnIndexThatIsBehind(t *testing.T) {
+func TestIndex_DropsDeletedWordsWhileLagging(t *testing.T) {
 	n := newNode(t)
 	in := n.group("ann")
 	seq := n.say("ann", in, 1, "secret")
@@ -87,10 +87,10 @@ func TestDeletedWordsLeaveAnIndexThatIsBehind(t *testing.T) {
 	n.wantFound("ann", "heron", 40)
 }
 
-func TestDeletedWordsLeaveAnIndexThatCanReadNoFurther(t *testing.T) {
+func TestIndex_DropsDeletedWordsWhileBacklogIsFull(t *testing.T) {
 	n := newNode(t)
 	n.stop()
-	n.chores = 1
+	n.maxJobs = 1
 	n.start(true)
 	in := n.group("ann")
 	seq := n.say("ann", in, 1, "secret")
@@ -109,7 +109,7 @@ func TestDeletedWordsLeaveAnIndexThatCanReadNoFurther(t *testing.T) {
 }
 
 // Otherwise one request would load the index of a whole chat.
-func TestClearedBlocksLeaveTheIndexUnread(t *testing.T) {
+func TestIndex_DropsClearedBlocksWithoutReading(t *testing.T) {
 	n := newNode(t, "revoke_direct_by_either", true, "revoke_window_direct", entity.Unlimited)
 	in := do[*pb.OpenDirectResponse](n, "ann", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
 	n.say("ann", in, 1, "ebb")
@@ -120,7 +120,7 @@ func TestClearedBlocksLeaveTheIndexUnread(t *testing.T) {
 	seq := n.say("ann", in, 1, "ebb")
 	do[*pb.ClearDirectResponse](n, "ann", &pb.ClearDirectRequest{ConversationId: in})
 	view, index := n.db.Snapshot(), n.index.Snapshot()
-	counted := &gets{Reader: index}
+	counted := &countingReader{Reader: index}
 	news := &entity.IndexDelta{Changes: []uint64{seq + 1}}
 	_, _, err := n.host.Registry.UpdateIndex(n.host.Registry.Indexer().Index, view, counted, entity.Conversation(n.tenant, in), news)
 	n.must(errors.Join(err, view.Close(), index.Close()))
@@ -132,13 +132,13 @@ func TestClearedBlocksLeaveTheIndexUnread(t *testing.T) {
 	}
 }
 
-// gets counts the rows that are read one by one.
-type gets struct {
+// countingReader counts the rows that are read one by one.
+type countingReader struct {
 	entity.Reader
 	rows int
 }
 
-func (g *gets) Get(key []byte) ([]byte, bool, error) {
+func (g *countingReader) Get(key []byte) ([]byte, bool, error) {
 	g.rows++
 	return g.Reader.Get(key)
 }

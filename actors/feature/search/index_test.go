@@ -22,16 +22,16 @@ import (
 
 var games = flag.Int("games", 2, "number of random games in TestSearchFindsWhatHistoryShows")
 
-// A game is people who write, edit, delete, leave and come back at random, on a node that loses its power and its index.
-type game struct {
+// A randomWorkload is people who write, edit, delete, leave and come back at random, on a node that loses its power and its index.
+type randomWorkload struct {
 	*node
 	rng    *rand.Rand
 	groups []uint64
-	said   []said
+	said   []sentMessage
 }
 
-// A said is a message, with a word that no other one has or had.
-type said struct {
+// A sentMessage is a message, with a word that no other one has or had.
+type sentMessage struct {
 	in, seq  uint64
 	by, word string
 }
@@ -42,10 +42,10 @@ var (
 )
 
 // History is the oracle: it shares nothing with search but the Reach.
-func TestSearchFindsWhatHistoryShows(t *testing.T) {
+func TestSearch_MatchesHistory(t *testing.T) {
 	for seed := range uint64(*games) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			g := &game{node: newNode(t, "step_reads", 2000+int(seed%2)*8000), rng: rand.New(rand.NewPCG(seed, 0))}
+			g := &randomWorkload{node: newNode(t, "step_reads", 2000+int(seed%2)*8000), rng: rand.New(rand.NewPCG(seed, 0))}
 			g.groups = []uint64{g.group(players...), g.group(players...), g.group(players...)}
 			for round := 0; round < 3 && !t.Failed(); round++ {
 				for range 700 {
@@ -59,7 +59,7 @@ func TestSearchFindsWhatHistoryShows(t *testing.T) {
 	}
 }
 
-func (g *game) text() (content *pb.Content, word string) {
+func (g *randomWorkload) text() (content *pb.Content, word string) {
 	g.requests++
 	words := []string{fmt.Sprintf("only%dx", g.requests)}
 	for range 3 {
@@ -69,9 +69,9 @@ func (g *game) text() (content *pb.Content, word string) {
 }
 
 // act does something. Much of it is refused, which changes nothing.
-func (g *game) act() {
+func (g *randomWorkload) act() {
 	who, in := players[g.rng.IntN(len(players))], g.groups[min(g.rng.IntN(5), 2)]
-	old := said{in: in, by: who}
+	old := sentMessage{in: in, by: who}
 	if len(g.said) > 0 {
 		old = g.said[g.rng.IntN(len(g.said))]
 	}
@@ -99,17 +99,17 @@ func (g *game) act() {
 		_, _ = g.try("ann", &pb.RevokeRequest{ConversationId: old.in, Seq: old.seq})
 	case dice < 150:
 		if _, err := g.try(old.by, &pb.EditRequest{ConversationId: old.in, Seq: old.seq, Content: content}); err == nil {
-			g.said = append(g.said, said{old.in, old.seq, old.by, word})
+			g.said = append(g.said, sentMessage{old.in, old.seq, old.by, word})
 		}
 	default:
 		if sent, err := g.try(who, &pb.SendRequest{ConversationId: in, Content: content}); err == nil {
-			g.said = append(g.said, said{in, sent.(*pb.SendResponse).Seq, who, word})
+			g.said = append(g.said, sentMessage{in, sent.(*pb.SendResponse).Seq, who, word})
 		}
 	}
 }
 
 // history returns the messages that somebody can scroll to in their dialogs.
-func (g *game) history(who string) (all []*pb.FoundMessage) {
+func (g *randomWorkload) history(who string) (all []*pb.FoundMessage) {
 	for _, d := range do[*pb.ListDialogsResponse](g.node, who, &pb.ListDialogsRequest{}).Dialogs {
 		for after, more := uint64(0), true; more; {
 			page := do[*pb.HistoryResponse](g.node, who, &pb.HistoryRequest{ConversationId: d.ConversationId, Where: &pb.HistoryRequest_After{After: after}, Limit: 100})
@@ -125,7 +125,7 @@ func (g *game) history(who string) (all []*pb.FoundMessage) {
 	return all
 }
 
-func (g *game) compare() {
+func (g *randomWorkload) compare() {
 	for _, who := range players {
 		all := g.history(who)
 		middle := g.host.Now().UnixMilli()
@@ -140,13 +140,13 @@ func (g *game) compare() {
 		}
 	}
 	for _, s := range g.said {
-		if !g.stands(s.in, s.seq, s.word) && g.indexHas(s.word) {
+		if !g.logHas(s.in, s.seq, s.word) && g.indexHas(s.word) {
 			g.Errorf("the index still has %s", s.word)
 		}
 	}
 }
 
-func (g *game) compareOne(who string, sought *pb.Sought, all []*pb.FoundMessage) {
+func (g *randomWorkload) compareOne(who string, sought *pb.Sought, all []*pb.FoundMessage) {
 	wanted := strings.Fields(sought.Words)
 	if sought.Words[0] == '"' {
 		wanted = []string{strings.Trim(sought.Words, `"`)}
@@ -171,7 +171,7 @@ func (g *game) compareOne(who string, sought *pb.Sought, all []*pb.FoundMessage)
 	}
 }
 
-func TestAnIndexThatIsBehindSaysSoAndShowsNothingThatIsGone(t *testing.T) {
+func TestIndex_ReportsLagAndHidesDeleted(t *testing.T) {
 	n := newNode(t)
 	in := n.group("ann", "bob")
 	secret := n.say("ann", in, 1, "the secret")
@@ -200,7 +200,7 @@ func TestAnIndexThatIsBehindSaysSoAndShowsNothingThatIsGone(t *testing.T) {
 	}
 }
 
-func TestAnIndexMissesNoRevocation(t *testing.T) {
+func TestIndex_MissesNoRevocation(t *testing.T) {
 	for name, miss := range map[string]func(n *node, revoke func()){
 		"it is behind while the journal is shortened": func(n *node, revoke func()) {
 			revoke()
@@ -246,7 +246,7 @@ func TestAnIndexMissesNoRevocation(t *testing.T) {
 	}
 }
 
-func TestARestartContinuesTheIndex(t *testing.T) {
+func TestIndex_ResumesAfterRestart(t *testing.T) {
 	n := newNode(t)
 	n.say("ann", n.group("ann"), 40, "tide")
 	n.catchUp()
@@ -256,8 +256,8 @@ func TestARestartContinuesTheIndex(t *testing.T) {
 	}
 }
 
-func TestMessagesThatTrickleInGiveTheIndexOfARebuild(t *testing.T) {
-	g := &game{node: newNode(t), rng: rand.New(rand.NewPCG(1, 0))}
+func TestIndex_IncrementalEqualsRebuild(t *testing.T) {
+	g := &randomWorkload{node: newNode(t), rng: rand.New(rand.NewPCG(1, 0))}
 	in := g.group("ann", "bob")
 	for i := range 700 {
 		content, _ := g.text()
@@ -288,14 +288,14 @@ func TestMessagesThatTrickleInGiveTheIndexOfARebuild(t *testing.T) {
 	}
 }
 
-func TestExpiredBlocksLeaveTheIndex(t *testing.T) {
+func TestIndex_DropsExpiredBlocks(t *testing.T) {
 	n := newNode(t, "message_life", 48*time.Hour)
 	in := n.group("ann")
 	last := n.say("ann", in, 800, "ebb")
 	n.skip(24 * time.Hour)
 	n.say("ann", in, 40, "flood")
 	n.catchUp()
-	for n.skip(30 * time.Hour); n.stands(in, last, "ebb"); { // They expire in pages.
+	for n.skip(30 * time.Hour); n.logHas(in, last, "ebb"); { // They expire in pages.
 		n.skip(time.Second)
 	}
 	if n.catchUp(); n.indexHas("ebb") {
@@ -305,7 +305,7 @@ func TestExpiredBlocksLeaveTheIndex(t *testing.T) {
 }
 
 // Whoever has a word in hundreds of posts that somebody may not read must not change what that person gets.
-func TestPostsForOthersChangeNoPage(t *testing.T) {
+func TestPaging_IgnoresPostsForOthers(t *testing.T) {
 	pages := func(hidden string) string {
 		n := newNode(t)
 		in := n.tribe("ann", "bob")
@@ -323,7 +323,7 @@ func TestPostsForOthersChangeNoPage(t *testing.T) {
 	}
 }
 
-func TestAPageEndsWhereOneConversationHasGivenUp(t *testing.T) {
+func TestPaging_EndsWhereBudgetRunsOut(t *testing.T) {
 	n := newNode(t)
 	var groups []uint64
 	for range 8 {
@@ -343,7 +343,7 @@ func TestAPageEndsWhereOneConversationHasGivenUp(t *testing.T) {
 	}
 }
 
-func TestPeopleWithMoreDialogsThanOneRequestAsksFindAll(t *testing.T) {
+func TestPaging_CoversAllDialogs(t *testing.T) {
 	n := newNode(t, "query_asks", 200)
 	for range 120 {
 		n.say("ann", n.group("ann"), 1, "kingfisher")
@@ -363,7 +363,7 @@ func TestPeopleWithMoreDialogsThanOneRequestAsksFindAll(t *testing.T) {
 	}
 }
 
-func TestDamageThatASearchMeetsEndsTheIndex(t *testing.T) {
+func TestIndex_DiscardedOnCorruption(t *testing.T) {
 	n := newNode(t)
 	in := n.group("ann")
 	for i := range 600 { // Enough for several blocks of a table, so that the start reads another one.
@@ -393,7 +393,7 @@ func TestDamageThatASearchMeetsEndsTheIndex(t *testing.T) {
 	n.wantFound("ann", "ask", 600)
 }
 
-func TestLongTextsAreLeftOutWhenAPageHasReadEnough(t *testing.T) {
+func TestPaging_SkipsLongTextsOverBudget(t *testing.T) {
 	n := newNode(t)
 	for range 16 {
 		n.say("eve", n.group("eve", "ann"), 28, strings.Repeat("一", 4000))
@@ -405,7 +405,7 @@ func TestLongTextsAreLeftOutWhenAPageHasReadEnough(t *testing.T) {
 	n.wantFound("ann", "kingfisher", 0)
 }
 
-func TestAMessageWithTooManyTermsIsStillFound(t *testing.T) {
+func TestSearch_FindsMessageWithTooManyTerms(t *testing.T) {
 	n := newNode(t)
 	in := n.group("ann")
 	var words strings.Builder
@@ -426,7 +426,7 @@ func TestAMessageWithTooManyTermsIsStillFound(t *testing.T) {
 
 // Eve fills the limits of a page with posts of a second account, which she may not read either. If these counted, one more post with
 // a word would end the page, and tell her that somebody else's hidden post has it.
-func TestNoPageEndsBecauseOfAHiddenPost(t *testing.T) {
+func TestPaging_HiddenPostEndsNoPage(t *testing.T) {
 	n := newNode(t, "step_reads", 2000, "query_asks", 200)
 	in := n.tribe("ann", "eve")
 	n.say("ann", in, 260, "hello")
@@ -446,7 +446,7 @@ func TestNoPageEndsBecauseOfAHiddenPost(t *testing.T) {
 }
 
 // A block may have megabytes of text that is made to be slow: by a phrase that nearly fits everywhere, or by rare letters.
-func TestASearchGivesUpInsideABlock(t *testing.T) {
+func TestPaging_CanEndInsideBlock(t *testing.T) {
 	for words, slow := range map[string]string{
 		strings.Repeat("一", 60) + "二": strings.Repeat("一", 4000),
 		`"é é ñ"`:                     "ñ " + strings.Repeat("éééééééé é ", 360),
@@ -463,7 +463,7 @@ func TestASearchGivesUpInsideABlock(t *testing.T) {
 }
 
 // Each conversation gets some effort, whatever the others have taken. That must not add up without end.
-func TestManySlowConversationsEndAPageAndLoseNothing(t *testing.T) {
+func TestPaging_SlowConversationsLoseNothing(t *testing.T) {
 	n := newNode(t)
 	words := strings.Repeat("é-", 60) + "ñ"
 	for range 250 {
@@ -475,7 +475,7 @@ func TestManySlowConversationsEndAPageAndLoseNothing(t *testing.T) {
 	n.wantFound("eve", "eee", 250)
 }
 
-func TestTheLengthOfHiddenPostsChangesNoPage(t *testing.T) {
+func TestPaging_IgnoresHiddenPostLength(t *testing.T) {
 	page := func(hidden string) proto.Message {
 		n := newNode(t)
 		in := n.tribe("ann", "eve")
@@ -492,7 +492,7 @@ func TestTheLengthOfHiddenPostsChangesNoPage(t *testing.T) {
 }
 
 // Otherwise one person could keep the index of all others behind, and with it the words that they have revoked.
-func TestAnEditCostsTheIndexItsOwnMessage(t *testing.T) {
+func TestIndex_EditReadsOneMessage(t *testing.T) {
 	n := newNode(t)
 	in := n.group("eve")
 	last := n.say("eve", in, 500, strings.Repeat("ебб ", 1000))
@@ -505,7 +505,7 @@ func TestAnEditCostsTheIndexItsOwnMessage(t *testing.T) {
 	}
 }
 
-func TestManyEditsInFullBlocksCostEachBlockOnce(t *testing.T) {
+func TestIndex_EditsReadEachBlockOnce(t *testing.T) {
 	n := newNode(t)
 	in, rng := n.group("eve"), rand.New(rand.NewPCG(1, 2))
 	var last uint64

@@ -9,10 +9,10 @@ import (
 	"kith/actors/text"
 )
 
-func TestWhatAWordFinds(t *testing.T) {
+func TestSearch_WordMatching(t *testing.T) {
 	for _, c := range []struct {
 		typed, input string
-		forgive      bool
+		fuzzy        bool
 		want         string // the parts of the text that are marked; empty: it is not found
 	}{
 		{typed: "happy", input: "Such happiness!", want: "happiness"},
@@ -50,18 +50,18 @@ func TestWhatAWordFinds(t *testing.T) {
 		{typed: "possibility", input: "possibilities", want: "possibilities"},
 		{typed: "die", input: "dying", want: "dying"},
 		{typed: "€", input: "5€", want: "€"},
-		{typed: "123456", input: "123457", forgive: true},
+		{typed: "123456", input: "123457", fuzzy: true},
 		{typed: "an", input: "another"},
 		{typed: strings.Repeat("a", 70), input: strings.Repeat("a", 90), want: strings.Repeat("a", 90)},
 		{typed: "recieve", input: "receive"},
-		{typed: "recieve", input: "receive", forgive: true, want: "receive"},
-		{typed: "малоко", input: "молоко", forgive: true, want: "молоко"},
-		{typed: "harbor", input: "harbour harbo harbors", forgive: true, want: "harbour|harbo|harbors"},
-		{typed: "пилот", input: "милот", forgive: true},
-		{typed: "cat", input: "cut", forgive: true},
-		{typed: "kingfisher", input: "kimgfishor", forgive: true},
+		{typed: "recieve", input: "receive", fuzzy: true, want: "receive"},
+		{typed: "малоко", input: "молоко", fuzzy: true, want: "молоко"},
+		{typed: "harbor", input: "harbour harbo harbors", fuzzy: true, want: "harbour|harbo|harbors"},
+		{typed: "пилот", input: "милот", fuzzy: true},
+		{typed: "cat", input: "cut", fuzzy: true},
+		{typed: "kingfisher", input: "kimgfishor", fuzzy: true},
 	} {
-		p, err := text.ParseQuery(c.typed, text.MatchOptions{Fuzzy: c.forgive})
+		p, err := text.ParseQuery(c.typed, text.MatchOptions{Fuzzy: c.fuzzy})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -89,11 +89,11 @@ func FuzzTexts(f *testing.F) {
 		var all text.Terms
 		all.Split(input)
 		for i := range all.Len() {
-			if term := all.At(i); len(term) == 0 || len(term) > 255 || shelfOf(term) == markShelf {
+			if term := all.At(i); len(term) == 0 || len(term) > 255 || bucketOf(term) == metaBucket {
 				t.Fatalf("%q has the term %q", input, term)
 			}
 			for _, word := range p.Words() {
-				if word.Matches(all.At(i), nil) && shelfOf(word.Term) != shelfOf(all.At(i)) {
+				if word.Matches(all.At(i), nil) && bucketOf(word.Term) != bucketOf(all.At(i)) {
 					t.Fatalf("%q finds %q on another shelf", word.Term, all.At(i))
 				}
 			}

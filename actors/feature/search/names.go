@@ -30,8 +30,8 @@ const (
 	amongFriends
 )
 
-// A known is a person or a conversation in one of these lists.
-type known struct {
+// A nameCandidate is a person or a conversation in one of these lists.
+type nameCandidate struct {
 	list, number uint64 // its place
 	userID       string // empty: it is the conversation with that number
 
@@ -53,16 +53,16 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 	} else if !ok {
 		return nil, entity.InvalidCursor()
 	}
-	all, next := knownAfter(v, place[0], place[1])
+	all, next := candidatesAfter(v, place[0], place[1])
 	owner, username := place[2], strings.TrimPrefix(strings.TrimSpace(req.Words), "@")
-	var first []known
+	var first []nameCandidate
 	if req.Cursor == "" { // Only then does the call count as a guess.
 		found, _ := entity.Ask[*pb.FindNameResponse](v, &pb.FindNameRequest{Username: username}) // Most words are nobody's username.
 		if id := found.GetUserId(); id != "" {
-			owner, first = v.Person(id).Number, []known{{userID: id}}
+			owner, first = v.Person(id).Number, []nameCandidate{{userID: id}}
 		}
 	}
-	all = append(first, slices.DeleteFunc(all, func(k known) bool { return k.userID != "" && v.Person(k.userID).Number == owner })...)
+	all = append(first, slices.DeleteFunc(all, func(k nameCandidate) bool { return k.userID != "" && v.Person(k.userID).Number == owner })...)
 	if describe(v, all); len(first) > 0 && all[0].person != nil {
 		all[0].person.Username = cmp.Or(all[0].person.Username, username) // Their card may not have it.
 	}
@@ -74,22 +74,22 @@ func names(v *entity.View, req *pb.SearchNamesRequest) (*pb.SearchNamesResponse,
 	return resp, nil
 }
 
-func parseName(typed string, forgive bool) (*text.Query, error) {
-	p, err := text.ParseQuery(typed, text.MatchOptions{Prefix: true, Fuzzy: forgive})
+func parseName(typed string, fuzzy bool) (*text.Query, error) {
+	p, err := text.ParseQuery(typed, text.MatchOptions{Prefix: true, Fuzzy: fuzzy})
 	if err == nil && len(p.Words()) == 0 {
 		err = entity.Errorf(entity.Invalid, "search for a name")
 	}
 	return p, err
 }
 
-func namesAtOnce(v *entity.View) int {
+func namesPerPage(v *entity.View) int {
 	return min(pageNames, entity.QueryAsks.Of(v)/4, entity.StepReads.Of(v)/rowsOfName)
 }
 
-// knownAfter returns the user's people and conversations after a place, each once, and the last one that it has looked at if there may be more.
-func knownAfter(v *entity.View, list, after uint64) (all []known, next *known) {
-	left := namesAtOnce(v)
-	take := func(k known, wanted bool) bool {
+// candidatesAfter returns the user's people and conversations after a place, each once, and the last one that it has looked at if there may be more.
+func candidatesAfter(v *entity.View, list, after uint64) (all []nameCandidate, next *nameCandidate) {
+	left := namesPerPage(v)
+	take := func(k nameCandidate, wanted bool) bool {
 		if wanted {
 			all = append(all, k)
 		}
@@ -100,7 +100,7 @@ func knownAfter(v *entity.View, list, after uint64) (all []known, next *known) {
 	}
 	if list == amongDialogs {
 		for key, d := range user.Dialogs.ScanAfter(v, nil, pb.DialogKey{Conversation: after}) {
-			if !take(known{list: list, number: key.Conversation, userID: d.Peer}, isListed(d) && d.Peer != user.ErasedID && !isSaved(v, d.Peer)) {
+			if !take(nameCandidate{list: list, number: key.Conversation, userID: d.Peer}, isListed(d) && d.Peer != user.ErasedID && !isSaved(v, d.Peer)) {
 				return all, next
 			}
 		}
@@ -108,14 +108,14 @@ func knownAfter(v *entity.View, list, after uint64) (all []known, next *known) {
 	}
 	if list == amongContacts {
 		for key, c := range user.Contacts.ScanAfter(v, nil, pb.SavedContactKey{User: after}) {
-			if !take(known{list: list, number: key.User, userID: c.UserId}, true) {
+			if !take(nameCandidate{list: list, number: key.User, userID: c.UserId}, true) {
 				return all, next
 			}
 		}
 		list, after = amongFriends, 0
 	}
 	for key, f := range user.Friends.ScanAfter(v, nil, pb.FriendKey{User: after}) {
-		if !take(known{list: list, number: key.User, userID: f.UserId}, !user.Contacts.Has(v, pb.SavedContactKey(key))) {
+		if !take(nameCandidate{list: list, number: key.User, userID: f.UserId}, !user.Contacts.Has(v, pb.SavedContactKey(key))) {
 			break
 		}
 	}
@@ -132,7 +132,7 @@ func isSaved(v *entity.View, userID string) bool {
 }
 
 // describe asks people and conversations for their names.
-func describe(v *entity.View, all []known) {
+func describe(v *entity.View, all []nameCandidate) {
 	for i := range all {
 		if k := &all[i]; k.userID != "" {
 			k.person = user.Cards(v, []user.CardQuery{{UserID: k.userID}})[0].Reply
@@ -143,12 +143,12 @@ func describe(v *entity.View, all []known) {
 }
 
 // named returns the page of those whose names have some words. Its cursor names the owner of the username, who is on the first page.
-func named(all []known, words *text.Query, next *known, owner uint64) *pb.SearchNamesResponse {
+func named(all []nameCandidate, words *text.Query, next *nameCandidate, owner uint64) *pb.SearchNamesResponse {
 	resp := &pb.SearchNamesResponse{}
 	for i, k := range all {
 		if _, has := words.Match(k.group.GetName()); has {
 			resp.Conversations = append(resp.Conversations, k.group)
-		} else if isCalled(k.person, words) {
+		} else if nameMatches(k.person, words) {
 			resp.People = append(resp.People, k.person)
 		}
 		if len(resp.People)+len(resp.Conversations) == maxNamed && i < len(all)-1 {
@@ -162,7 +162,7 @@ func named(all []known, words *text.Query, next *known, owner uint64) *pb.Search
 	return resp
 }
 
-func isCalled(p *pb.PersonItem, words *text.Query) bool {
+func nameMatches(p *pb.PersonItem, words *text.Query) bool {
 	_, has := words.Match(strings.Join([]string{p.GetFirstName(), p.GetLastName(), p.GetUsername(), p.GetNamed().GetFirstName(), p.GetNamed().GetLastName()}, " "))
 	return has
 }
@@ -188,7 +188,7 @@ func members(v *entity.View, req *pb.SearchMembersRequest) (*pb.SearchMembersRes
 		return nil, err
 	}
 	resp := &pb.SearchMembersResponse{Cursor: req.Cursor}
-	for left := namesAtOnce(v); left > 0 && len(resp.People) < maxNamed/2; {
+	for left := namesPerPage(v); left > 0 && len(resp.People) < maxNamed/2; {
 		list, err := entity.Ask[*pb.GroupMembersResponse](v, &pb.GroupMembersRequest{ConversationId: req.ConversationId, Cursor: resp.Cursor, Limit: maxNamed / 2})
 		if err != nil {
 			return nil, err
@@ -198,7 +198,7 @@ func members(v *entity.View, req *pb.SearchMembersRequest) (*pb.SearchMembersRes
 			who = append(who, user.CardQuery{UserID: m.UserId, Via: req.ConversationId})
 		}
 		for _, card := range user.Cards(v, who) {
-			if isCalled(card.Reply, words) {
+			if nameMatches(card.Reply, words) {
 				resp.People = append(resp.People, card.Reply)
 			}
 		}

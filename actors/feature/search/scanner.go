@@ -14,29 +14,29 @@ const (
 	maxLookups = 6
 	// A walk first reads so many blocks at once, and then twice as many each time. A frequent word is found in the first ones.
 	firstBlocks = 4
-	mostBlocks  = 512
-	// veiledRows is what a block of posts or comments counts as, in rows. Each of its messages may have to be read, and its author asked.
-	veiledRows = blockSeqs
+	maxBlocks   = 512
+	// filteredBlockRows is what a block of posts or comments counts as, in rows. Each of its messages may have to be read, and its author asked.
+	filteredBlockRows = blockSeqs
 )
 
-// A walk goes backwards through a conversation, and yields the messages that may be wanted. It knows only the intervals
+// A scanner goes backwards through a conversation, and yields the messages that may be wanted. It knows only the intervals
 // of the reader: whoever uses it must read each message through the reader's Reach.
 //
 // Where it gives up must not depend on the words of messages that the reader may not see. Otherwise they could fill its limits up
 // to the last unit with a second account, and so test whether one hidden post has a word. Nor must its work, which they could time: so
 // hidden messages are sieved out first.
-type walk struct {
-	v       *entity.View
-	phrases *text.Query
-	author  uint32 // 0: any
-	kind    pb.Sought_Kind
-	since   int64 // Unix milliseconds; older messages need not be yielded
-	veiled  bool  // other people's messages in the intervals may be hidden
-	yield   func(seq uint64) bool
+type scanner struct {
+	v        *entity.View
+	phrases  *text.Query
+	author   uint32 // 0: any
+	kind     pb.Sought_Kind
+	since    int64 // Unix milliseconds; older messages need not be yielded
+	filtered bool  // other people's messages in the intervals may be hidden
+	yield    func(seq uint64) bool
 
-	most      *pb.SearchEffort
+	budget    *pb.SearchEffort
 	effort    pb.SearchEffort
-	sieve     *conversation.PostFilter // nil: it was not needed yet
+	filter    *conversation.PostFilter // nil: it was not needed yet
 	in        *pb.Interval             // where it is
 	stems     text.StemCache           // of the terms in the index
 	unindexed uint64                   // seqs that it has skipped
@@ -44,7 +44,7 @@ type walk struct {
 }
 
 // run walks through the intervals below a seq.
-func (w *walk) run(intervals []*pb.Interval, before uint64) {
+func (w *scanner) run(intervals []*pb.Interval, before uint64) {
 	through := indexedThrough(w.v)
 	for _, in := range slices.Backward(intervals) {
 		last := before - 1
@@ -59,12 +59,12 @@ func (w *walk) run(intervals []*pb.Interval, before uint64) {
 }
 
 // inLog reads the messages in [from, last], which the index does not have, and reports whether the walk goes on.
-func (w *walk) inLog(from, last uint64) (goOn bool) {
+func (w *scanner) inLog(from, last uint64) (goOn bool) {
 	if goOn = true; from > last {
 		return true
 	}
 	skim(w.v, from, last, func(seq uint64, author uint32, body []byte) bool {
-		if w.effort.Fresh >= w.most.GetFresh() || w.effort.Bytes >= w.most.GetBytes() {
+		if w.effort.Fresh >= w.budget.GetFresh() || w.effort.Bytes >= w.budget.GetBytes() {
 			w.unindexed += seq - from + 1
 			return false
 		}
@@ -80,17 +80,17 @@ func (w *walk) inLog(from, last uint64) (goOn bool) {
 }
 
 // hasLeft reports whether the interval has an end. An edit from after it is hidden, so each edited message is yielded, whatever it says.
-func (w *walk) hasLeft() bool { return w.in.Through != 0 }
+func (w *scanner) hasLeft() bool { return w.in.Through != 0 }
 
-func (w *walk) hides(seq uint64, author uint32) bool {
-	if w.veiled && w.sieve == nil {
-		w.sieve = conversation.NewPostFilter(w.v)
+func (w *scanner) hides(seq uint64, author uint32) bool {
+	if w.filtered && w.filter == nil {
+		w.filter = conversation.NewPostFilter(w.v)
 	}
-	return w.veiled && w.sieve.Hides(seq, author)
+	return w.filtered && w.filter.Hides(seq, author)
 }
 
 // mayHave reports whether a message of the log is worth yielding.
-func (w *walk) mayHave(c *pb.Content, bytes int) bool {
+func (w *scanner) mayHave(c *pb.Content, bytes int) bool {
 	text := textOf(c)
 	if w.read(text, bytes); c == nil || !hasKind(c, w.kind) {
 		return false
@@ -100,47 +100,47 @@ func (w *walk) mayHave(c *pb.Content, bytes int) bool {
 }
 
 // read counts a message of so many bytes, whose text is compared with the phrases.
-func (w *walk) read(text string, bytes int) {
+func (w *scanner) read(text string, bytes int) {
 	w.effort.Bytes += uint64(max(0, bytes-len(text))) + w.phrases.Cost(text)
 }
 
 // inIndex looks up the messages in [from, last], and reports whether the walk goes on. Unless it may read nothing at all, it
 // gets past one message at least.
-func (w *walk) inIndex(from, last uint64) bool {
-	if from <= last && w.most.GetBytes() == 0 {
+func (w *scanner) inIndex(from, last uint64) bool {
+	if from <= last && w.budget.GetBytes() == 0 {
 		return w.stop(from, last)
 	}
 	words := w.lookups()
 	rows := uint32(len(words)) // for each block; also if fewer are read, which depends on hidden messages
-	if w.veiled {
-		if rows = veiledRows; w.since > 0 {
+	if w.filtered {
+		if rows = filteredBlockRows; w.since > 0 {
 			from = max(from, w.v.FirstSince(w.since))
 		}
 	}
-	for top, size := last, uint64(firstBlocks); from <= last; size = min(2*size, mostBlocks) {
-		if last < top && w.effort.Rows >= w.most.GetRows() {
+	for top, size := last, uint64(firstBlocks); from <= last; size = min(2*size, maxBlocks) {
+		if last < top && w.effort.Rows >= w.budget.GetRows() {
 			return w.stop(from, last)
 		}
 		end := last/blockSeqs + 1
-		first := end - min(size, end-from/blockSeqs, uint64(max(1, (w.most.GetRows()-min(w.effort.Rows, w.most.GetRows()))/rows)))
+		first := end - min(size, end-from/blockSeqs, uint64(max(1, (w.budget.GetRows()-min(w.effort.Rows, w.budget.GetRows()))/rows)))
 		w.effort.Rows += uint32(end-first) * rows
 		for i, set := range slices.Backward(w.having(words, first, end)) {
-			if last < top && (w.effort.Misses >= w.most.GetMisses() || w.effort.Bytes >= w.most.GetBytes()) {
+			if last < top && (w.effort.Misses >= w.budget.GetMisses() || w.effort.Bytes >= w.budget.GetBytes()) {
 				return w.stop(from, last)
 			}
 			base := (first + uint64(i)) * blockSeqs
-			for offset := range set.downwards() {
+			for offset := range set.descending() {
 				seq, before := base+uint64(offset), w.effort.Bytes
 				if from <= seq && seq <= last && !w.yield(seq) {
 					return false
 				}
-				if w.effort.Bytes > before && w.effort.Bytes >= w.most.GetBytes() { // Only after a message that the reader sees.
+				if w.effort.Bytes > before && w.effort.Bytes >= w.budget.GetBytes() { // Only after a message that the reader sees.
 					return w.stop(from, seq-1)
 				}
 			}
 			last = max(base, 1) - 1
 		}
-		if size == 2*firstBlocks && w.since > 0 && !w.veiled && from <= last { // It takes as long as the blocks so far.
+		if size == 2*firstBlocks && w.since > 0 && !w.filtered && from <= last { // It takes as long as the blocks so far.
 			from = max(from, w.v.FirstSince(w.since))
 		}
 	}
@@ -148,33 +148,33 @@ func (w *walk) inIndex(from, last uint64) bool {
 }
 
 // lookups returns the words to look up, the longest first: these are the rarest.
-func (w *walk) lookups() []text.Word {
+func (w *scanner) lookups() []text.Word {
 	words := w.phrases.Words()
 	slices.SortStableFunc(words, func(a, b text.Word) int { return len(b.Term) - len(a.Term) })
 	words = words[:min(len(words), maxLookups)]
 	if w.author != 0 {
-		words = append(words, text.Word{Term: authorMark(w.author)})
+		words = append(words, text.Word{Term: authorTerm(w.author)})
 	}
 	if w.kind != pb.Sought_KIND_UNSPECIFIED {
-		words = append(words, text.Word{Term: kindMark(w.kind)})
+		words = append(words, text.Word{Term: kindTerm(w.kind)})
 	}
 	return words
 }
 
 // having returns the messages with all words, for each block in [first, end).
-func (w *walk) having(words []text.Word, first, end uint64) []offsets {
-	all, sets := w.unhidden(first, end), make([]offsets, end-first)
-	edited := make([]offsets, len(all))
-	if mark := (&text.Word{Term: editedMark()}); w.hasLeft() {
+func (w *scanner) having(words []text.Word, first, end uint64) []offsetSet {
+	all, sets := w.unhidden(first, end), make([]offsetSet, end-first)
+	edited := make([]offsetSet, len(all))
+	if mark := (&text.Word{Term: editedTerm()}); w.hasLeft() {
 		blockRows(w.v, mark, first, end, func(block uint64, row []byte) { edited[block-first] = w.lookUp(mark, block, row) })
 	}
 	for i := range words {
 		copy(sets, edited)
-		blockRows(w.v, &words[i], first, end, func(block uint64, row []byte) { sets[block-first].join(w.lookUp(&words[i], block, row)) })
+		blockRows(w.v, &words[i], first, end, func(block uint64, row []byte) { sets[block-first].union(w.lookUp(&words[i], block, row)) })
 		for b := range all {
-			all[b].keep(sets[b])
+			all[b].intersect(sets[b])
 		}
-		if !slices.ContainsFunc(all, func(s offsets) bool { return s != offsets{} }) {
+		if !slices.ContainsFunc(all, func(s offsetSet) bool { return s != offsetSet{} }) {
 			break
 		}
 	}
@@ -182,15 +182,15 @@ func (w *walk) having(words []text.Word, first, end uint64) []offsets {
 }
 
 // unhidden returns the messages that pass the sieve, for each block in [first, end).
-func (w *walk) unhidden(first, end uint64) []offsets {
-	all := slices.Repeat([]offsets{everyOffset()}, int(end-first))
-	if !w.veiled {
+func (w *scanner) unhidden(first, end uint64) []offsetSet {
+	all := slices.Repeat([]offsetSet{everyOffset()}, int(end-first))
+	if !w.filtered {
 		return all
 	}
 	authors := make([][blockSeqs]uint32, len(all))
-	blockRows(w.v, &text.Word{Term: authorMark(0)}, first, end, func(block uint64, row []byte) { authors[block-first] = authorsIn(row) })
+	blockRows(w.v, &text.Word{Term: authorTerm(0)}, first, end, func(block uint64, row []byte) { authors[block-first] = authorsIn(row) })
 	for i := range all {
-		all[i] = offsets{}
+		all[i] = offsetSet{}
 		for offset, author := range authors[i] {
 			if !w.hides((first+uint64(i))*blockSeqs+uint64(offset), author) {
 				all[i].add(byte(offset))
@@ -202,11 +202,11 @@ func (w *walk) unhidden(first, end uint64) []offsets {
 
 // lookUp reads a row. If its block may have hidden messages, nothing of it is counted, so no stems are computed either: a word then
 // finds all terms with its root.
-func (w *walk) lookUp(word *text.Word, block uint64, row []byte) offsets {
+func (w *scanner) lookUp(word *text.Word, block uint64, row []byte) offsetSet {
 	reach, first := entity.ReadScope{Intervals: []*pb.Interval{w.in}}, block*blockSeqs
-	if w.veiled || w.hasLeft() || !reach.Covers(first) || w.effort.Bytes >= w.most.GetBytes() {
-		found, covered := findIn(row, word, nil), offsets{}
-		for offset := range found.downwards() {
+	if w.filtered || w.hasLeft() || !reach.Covers(first) || w.effort.Bytes >= w.budget.GetBytes() {
+		found, covered := findIn(row, word, nil), offsetSet{}
+		for offset := range found.descending() {
 			if reach.Covers(first + uint64(offset)) { // The others must not decide whether the next word is looked up.
 				covered.add(offset)
 			}
@@ -220,7 +220,7 @@ func (w *walk) lookUp(word *text.Word, block uint64, row []byte) offsets {
 }
 
 // stop gives up, unless there is no message in [from, last] anyway. It reports whether the walk goes on.
-func (w *walk) stop(from, last uint64) bool {
+func (w *scanner) stop(from, last uint64) bool {
 	w.v.MessagesBefore(last+1, func(e *entity.Event) bool {
 		if e.Seq >= from {
 			w.stopped = e

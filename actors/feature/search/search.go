@@ -53,16 +53,16 @@ const (
 	pageComments = 16 << 10
 	// pageBytes is for long texts. It takes about 0.3 s.
 	pageBytes = 32 << 20
-	// mostBytes is when the remaining conversations read nothing, so that the least efforts of a thousand do not add up.
-	mostBytes = 2 * pageBytes
+	// maxBytes is when the remaining conversations read nothing, so that the least efforts of a thousand do not add up.
+	maxBytes = 2 * pageBytes
 	// Each conversation may read so much, whatever the others have read.
-	leastRows     = 16
-	leastMisses   = 16
-	leastFresh    = 2 * maxFresh
-	leastBytes    = 128 << 10
-	leastComments = 4 * threadComments
-	// mostShares is into how many parts the rest of a budget is divided at most. Most conversations need little of theirs.
-	mostShares = 8
+	minRows     = 16
+	minMisses   = 16
+	minFresh    = 2 * maxUnindexed
+	minBytes    = 128 << 10
+	minComments = 4 * threadComments
+	// maxShares is into how many parts the rest of a budget is divided at most. Most conversations need little of theirs.
+	maxShares = 8
 )
 
 func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessagesResponse, error) {
@@ -74,7 +74,7 @@ func messages(v *entity.View, req *pb.SearchMessagesRequest) (*pb.SearchMessages
 		if i := slices.Index(ids, p.from.id); i > 0 { // It comes first, so that each page gets further.
 			ids[0], ids[i] = ids[i], ids[0]
 		}
-		forums := forumsAmong(v, ids)
+		forums := newThreadBudget(v, ids)
 		for _, id := range ids {
 			ask := p.partIn(id, len(ids))
 			forums.allot(ask)
@@ -111,7 +111,7 @@ func isListed(d *pb.Dialog) bool {
 
 // findPage returns a page of messages. fill adds the parts of conversations, and returns the id after which there are more of them, or 0.
 func findPage(sought *pb.Sought, text string, limit uint32, fill func(*page) (next uint64, err error)) (*pb.SearchMessagesResponse, error) {
-	loosely, err := parseSought(sought, true)
+	loosely, err := parseQuery(sought, true)
 	if err != nil {
 		return nil, err
 	}
@@ -126,10 +126,10 @@ func findPage(sought *pb.Sought, text string, limit uint32, fill func(*page) (ne
 			return nil, err
 		}
 		resp := p.close(next)
-		if from.stage != nothingYet || len(resp.Found) > 0 || resp.Cursor != "" || !loosely.IsFuzzy() {
+		if from.stage != stageInitial || len(resp.Found) > 0 || resp.Cursor != "" || !loosely.IsFuzzy() {
 			return resp, nil
 		}
-		from = cursor{stage: forgiving}
+		from = cursor{stage: stageFuzzy}
 	}
 }
 
@@ -160,17 +160,17 @@ func orderedAt(m *pb.FoundMessage) int64 { return cmp.Or(m.GetPostAt(), m.GetAt(
 // partIn returns the request to one of some conversations. It wants only what could still get into the page, so most of them
 // read nothing but their last event.
 func (p *page) partIn(id uint64, among int) *pb.SearchPartRequest {
-	req := &pb.SearchPartRequest{ConversationId: id, Forgive: p.from.stage == forgiving, Limit: uint32(p.limit) + 1}
+	req := &pb.SearchPartRequest{ConversationId: id, Forgive: p.from.stage == stageFuzzy, Limit: uint32(p.limit) + 1}
 	s := p.sought // A clone would copy its unknown fields for each dialog.
 	req.Sought = &pb.Sought{Words: s.Words, From: s.From, Since: s.Since, Before: s.Before, Kind: s.Kind, WithoutComments: s.WithoutComments}
 	req.Most = &pb.SearchEffort{
-		Rows:     max(leastRows, (pageRows-min(p.rows, pageRows))/2),
-		Misses:   max(leastMisses, (pageMisses-min(p.misses, pageMisses))/uint32(min(among, mostShares))),
+		Rows:     max(minRows, (pageRows-min(p.rows, pageRows))/2),
+		Misses:   max(minMisses, (pageMisses-min(p.misses, pageMisses))/uint32(min(among, maxShares))),
 		Comments: pageComments,
-		Bytes:    max(leastBytes, (pageBytes-min(p.bytes, pageBytes))/2),
-		Fresh:    max(leastFresh, pageFresh/uint32(among)),
+		Bytes:    max(minBytes, (pageBytes-min(p.bytes, pageBytes))/2),
+		Fresh:    max(minFresh, pageFresh/uint32(among)),
 	}
-	if p.bytes >= mostBytes {
+	if p.bytes >= maxBytes {
 		req.Most.Bytes = 0
 	}
 	switch {
@@ -208,10 +208,10 @@ func (p *page) close(next uint64) *pb.SearchMessagesResponse {
 	if len(p.found) > p.limit {
 		p.found, end = p.found[:p.limit], p.found[p.limit-1]
 	}
-	resp := &pb.SearchMessagesResponse{Found: p.found, Forgiven: p.from.stage == forgiving && len(p.found) > 0, Unindexed: p.unindexed, OlderComments: p.olderComments}
+	resp := &pb.SearchMessagesResponse{Found: p.found, Forgiven: p.from.stage == stageFuzzy && len(p.found) > 0, Unindexed: p.unindexed, OlderComments: p.olderComments}
 	stage := p.from.stage
 	if len(p.found) > 0 {
-		stage = max(stage, finding)
+		stage = max(stage, stageExact)
 	}
 	if end != nil {
 		resp.Cursor = entity.JoinCursor(stage, p.from.part, uint64(orderedAt(end)), end.ConversationId, end.Seq, end.Comment)
@@ -232,9 +232,9 @@ type cursor struct {
 
 // The stages of a search.
 const (
-	nothingYet = iota
-	finding
-	forgiving // nothing was found, so it has begun again
+	stageInitial = iota
+	stageExact
+	stageFuzzy // nothing was found, so it has begun again
 )
 
 func parseCursor(s string) (cursor, error) {
@@ -242,7 +242,7 @@ func parseCursor(s string) (cursor, error) {
 		return cursor{}, nil
 	}
 	n, ok := entity.SplitCursor(s, 6)
-	if !ok || n[0] > forgiving || n[2] >= math.MaxInt64 {
+	if !ok || n[0] > stageFuzzy || n[2] >= math.MaxInt64 {
 		return cursor{}, entity.InvalidCursor()
 	}
 	return cursor{n[0], n[1], int64(n[2]), n[3], n[4], n[5]}, nil

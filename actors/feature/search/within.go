@@ -27,29 +27,29 @@ func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResp
 // the log, as History reads it.
 func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, error) {
 	resp, sought := &pb.SearchPartResponse{}, req.Sought
-	r := &reading{v: v, intervals: entity.FullScope.Intervals}
+	r := &lazyReach{v: v, intervals: entity.FullScope.Intervals}
 	if !req.FromAbove || !conversation.IsThread(v) {
 		if _, err := conversation.RequireReader(v); err != nil {
 			return nil, err
 		}
 		r.intervals = r.reach().Intervals
 	}
-	phrases, err := parseSought(sought, req.Forgive)
+	phrases, err := parseQuery(sought, req.Forgive)
 	if err != nil {
 		return nil, err
 	}
 	since := max(sought.Since, req.Since)
-	w := &walk{v: v, phrases: phrases, kind: sought.Kind, since: since, most: req.Most, veiled: conversation.HasPosts(v) || conversation.IsThread(v)}
+	w := &scanner{v: v, phrases: phrases, kind: sought.Kind, since: since, budget: req.Most, filtered: conversation.HasPosts(v) || conversation.IsThread(v)}
 	if sought.From != "" {
 		m, _ := conversation.Member(v, sought.From)
 		if w.author = m.GetNumber(); w.author == 0 {
-			w.author = nobody
+			w.author = unknownAuthor
 		}
 	}
 	w.yield = func(seq uint64) bool {
 		e, sent, err := conversation.MessageWithin(v, seq, r.reach())
 		if err != nil || sent.Content == nil { // It is deleted, at least for them, or was edited while they were away.
-			if !w.veiled {
+			if !w.filtered {
 				w.effort.Misses++
 			}
 			return true
@@ -79,23 +79,23 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	return resp, nil
 }
 
-// A reading finds out what the caller may read only when that matters. A thread has to ask its tribe, and most have nothing that is sought.
-type reading struct {
+// A lazyReach finds out what the caller may read only when that matters. A thread has to ask its tribe, and most have nothing that is sought.
+type lazyReach struct {
 	v         *entity.View
 	intervals []*pb.Interval // in which to look
 	known     *entity.ReadScope
 }
 
-func (r *reading) reach() entity.ReadScope {
+func (r *lazyReach) reach() entity.ReadScope {
 	if r.known == nil {
 		r.known = new(r.v.ReadScope(r.v.Caller()))
 	}
 	return *r.known
 }
 
-// nobody is the number of an author who was never a member. They are looked for like a member who has not written,
+// unknownAuthor is the number of an author who was never a member. They are looked for like a member who has not written,
 // because the reply must not say who the members are.
-const nobody = 1<<32 - 1
+const unknownAuthor = 1<<32 - 1
 
 // endOf returns the seq below which a part begins.
 func endOf(v *entity.View, req *pb.SearchPartRequest) uint64 {
@@ -127,9 +127,9 @@ func show(v *entity.View, e *entity.Event, c *pb.Content, phrases *text.Query, s
 	return found
 }
 
-// parseSought checks what somebody looks for, and returns its words.
-func parseSought(s *pb.Sought, forgive bool) (*text.Query, error) {
-	p, err := text.ParseQuery(s.GetWords(), text.MatchOptions{Fuzzy: forgive})
+// parseQuery checks what somebody looks for, and returns its words.
+func parseQuery(s *pb.Sought, fuzzy bool) (*text.Query, error) {
+	p, err := text.ParseQuery(s.GetWords(), text.MatchOptions{Fuzzy: fuzzy})
 	switch {
 	case err != nil:
 		return nil, err

@@ -16,7 +16,7 @@ import (
 //
 // A name that will be the anchor in some days has no way back yet. So until then no code can displace it.
 
-var week = entity.NewDuration("former_address_undoes_for", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
+var reclaimWindow = entity.NewDuration("former_address_undoes_for", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
 	About: "is how long the anchor of an account (its oldest mail address, phone number or other service) can take it back after it was replaced or removed. " +
 		"For as long, a new second password does not stop it, and a new name beside an older password is no anchor. " +
 		"7 d: the owner has noticed by then, and no carrier has given the number to somebody else."})
@@ -28,14 +28,14 @@ var formerNames = entity.TableBy[pb.FormerNameKey]()
 // password or passkey, may be a thief's. Then the password is the anchor, but only while it is the password: people
 // change it because others know it.
 func anchor(v entity.Viewer) *pb.Credential {
-	if row, ok := takeBacks.Get(v); ok {
+	if row, ok := reclaims.Get(v); ok {
 		return row.Credential
 	}
-	if f := wayBack(v); f != nil {
+	if f := formerAnchor(v); f != nil {
 		return f.Credential
 	}
 	name := oldestName(v)
-	if name == nil || within(v, name.AddedAt, week.Of(v)) && slices.ContainsFunc(listed(v), precedes(name)) {
+	if name == nil || within(v, name.AddedAt, reclaimWindow.Of(v)) && slices.ContainsFunc(listed(v), precedes(name)) {
 		return user.Credential(v, pb.Credential_PASSWORD)
 	}
 	return name
@@ -59,9 +59,9 @@ func oldestName(v entity.Viewer) (oldest *pb.Credential) {
 
 func same(a, b *pb.Credential) bool { return a != nil && a.Way == b.Way && a.Name == b.Name }
 
-// follower returns the name that is the anchor as soon as the way back of a former one ends, or nil.
-func follower(v entity.Viewer) *pb.Credential {
-	f, name := wayBack(v), oldestName(v)
+// nextAnchor returns the name that is the anchor as soon as the way back of a former one ends, or nil.
+func nextAnchor(v entity.Viewer) *pb.Credential {
+	f, name := formerAnchor(v), oldestName(v)
 	if f == nil || name == nil || name.AddedAt > f.LeftAt && slices.ContainsFunc(listed(v), precedes(name)) {
 		return nil
 	}
@@ -71,11 +71,11 @@ func follower(v entity.Viewer) *pb.Credential {
 // tooWeak reports whether a proof is a code in an account whose anchor is no name, or will be none. It confirms nothing,
 // also if it is for the recovery address: a password has no way back.
 func tooWeak(v entity.Viewer, p *pb.Proved) bool {
-	return p.Credential.Way.Leads() && (!anchor(v).GetWay().Leads() || wayBack(v) != nil && follower(v) == nil)
+	return p.Credential.Way.Leads() && (!anchor(v).GetWay().Leads() || formerAnchor(v) != nil && nextAnchor(v) == nil)
 }
 
-// wayBack returns the row of an anchor that has left, or nil.
-func wayBack(v entity.Viewer) *pb.FormerName {
+// formerAnchor returns the row of an anchor that has left, or nil.
+func formerAnchor(v entity.Viewer) *pb.FormerName {
 	for _, f := range formerNames.Scan(v, nil) {
 		if now := v.Now().UnixMilli(); f.LeftAt <= now && now < f.Until && !owns(v, &pb.Proved{Credential: f.Credential}) {
 			return f
@@ -84,8 +84,8 @@ func wayBack(v entity.Viewer) *pb.FormerName {
 	return nil
 }
 
-// newLock reports whether the user has a second password that does not stop the anchor yet.
-func newLock(v entity.Viewer) bool {
+// hasNewSecondPassword reports whether the user has a second password that does not stop the anchor yet.
+func hasNewSecondPassword(v entity.Viewer) bool {
 	own, _ := user.Credentials.Get(v)
 	now := v.Now().UnixMilli()
 	return own.GetLockedAt() <= now && now < own.GetGuardsFrom() && user.Credential(v, pb.Credential_SECOND_PASSWORD) != nil && anchor(v).GetWay().Leads()
@@ -99,11 +99,11 @@ func beforeAdding(tx *entity.Tx, c *pb.Credential) error {
 		own := user.Credentials.Edit(tx)
 		own.LockedAt, own.LockedBy = tx.Now().UnixMilli(), tx.Caller().Device
 		// A name that follows an anchor which has left gets a whole week, too.
-		if own.GuardsFrom = max(own.LockedAt, wayBack(tx).GetUntil()) + week.Of(tx).Milliseconds(); tx.Caller().Key() != "" {
+		if own.GuardsFrom = max(own.LockedAt, formerAnchor(tx).GetUntil()) + reclaimWindow.Of(tx).Milliseconds(); tx.Caller().Key() != "" {
 			own.GuardsFrom = 0
 		}
 		user.Credentials.Put(tx, own)
-	case old != nil && !several(c.Way) && !same(wayBack(tx).GetCredential(), c):
+	case old != nil && !allowsMultiple(c.Way) && !same(formerAnchor(tx).GetCredential(), c):
 		return beforeDisplacing(tx, old)
 	}
 	return nil
@@ -111,40 +111,40 @@ func beforeAdding(tx *entity.Tx, c *pb.Credential) error {
 
 // beforeDisplacing is called before the caller replaces or removes a credential.
 func beforeDisplacing(tx *entity.Tx, c *pb.Credential) error {
-	if err := requireNoFollower(tx, c); err != nil {
+	if err := requireNotNextAnchor(tx, c); err != nil {
 		return err
 	}
-	keepWayBack(tx, c)
+	keepFormerAnchor(tx, c)
 	return nil
 }
 
-// requireNoFollower returns an error if a credential has to stay, except for a server key.
-func requireNoFollower(v entity.Viewer, c *pb.Credential) error {
-	if c != nil && same(follower(v), c) && v.Caller().Key() == "" {
-		return entity.Errorf(entity.Conflict, "the oldest way to sign in has left this account lately, so this one has to stay until %s, unless that one comes back", user.FormatTime(wayBack(v).Until))
+// requireNotNextAnchor returns an error if a credential has to stay, except for a server key.
+func requireNotNextAnchor(v entity.Viewer, c *pb.Credential) error {
+	if c != nil && same(nextAnchor(v), c) && v.Caller().Key() == "" {
+		return entity.Errorf(entity.Conflict, "the oldest way to sign in has left this account lately, so this one has to stay until %s, unless that one comes back", user.FormatTime(formerAnchor(v).Until))
 	}
 	return nil
 }
 
-// keepWayBack is called before a credential leaves.
-func keepWayBack(tx *entity.Tx, c *pb.Credential) {
+// keepFormerAnchor is called before a credential leaves.
+func keepFormerAnchor(tx *entity.Tx, c *pb.Credential) {
 	if c.Way.Leads() && same(anchor(tx), c) {
-		row := &pb.FormerName{Credential: c, LeftAt: tx.Now().UnixMilli(), LeftBy: tx.Caller().Device, Until: tx.Now().Add(week.Of(tx)).UnixMilli()}
-		endWayBack(tx)
+		row := &pb.FormerName{Credential: c, LeftAt: tx.Now().UnixMilli(), LeftBy: tx.Caller().Device, Until: tx.Now().Add(reclaimWindow.Of(tx)).UnixMilli()}
+		dropFormerAnchor(tx)
 		formerNames.Put(tx, pb.FormerNameKey{Number: uint64(c.Id)}, row)
 		tellName(tx, row, row.Until)
 	}
 }
 
-// overrule is called after a change of credentials. That of a server key is final.
-func overrule(tx *entity.Tx) {
+// applyServerOverride is called after a change of credentials. That of a server key is final.
+func applyServerOverride(tx *entity.Tx) {
 	if tx.Caller().Key() != "" {
-		endWayBack(tx)
-		dropTakeBack(tx)
+		dropFormerAnchor(tx)
+		dropReclaim(tx)
 	}
 }
 
-func endWayBack(tx *entity.Tx) {
+func dropFormerAnchor(tx *entity.Tx) {
 	for key, f := range formerNames.Scan(tx, nil) {
 		formerNames.Delete(tx, key)
 		tellName(tx, f, 0)
@@ -161,10 +161,10 @@ func tellName(tx *entity.Tx, f *pb.FormerName, until int64) {
 // warning returns what all devices have to ask about, or nil. The device that has done it asks some hours later.
 func warning(v entity.Viewer) *pb.FormerItem {
 	warn := func(by string, at int64) bool { return by != v.Caller().Device || !within(v, at, remindAfter.Of(v)) }
-	if f := wayBack(v); f != nil {
+	if f := formerAnchor(v); f != nil {
 		return &pb.FormerItem{LeftAt: f.LeftAt, Until: f.Until, Warn: warn(f.LeftBy, f.LeftAt)}
 	}
-	if own, _ := user.Credentials.Get(v); newLock(v) {
+	if own, _ := user.Credentials.Get(v); hasNewSecondPassword(v) {
 		return &pb.FormerItem{LeftAt: own.LockedAt, Until: own.GuardsFrom, Warn: warn(own.LockedBy, own.LockedAt), SecondPassword: true}
 	}
 	return nil

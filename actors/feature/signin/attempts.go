@@ -29,8 +29,8 @@ const (
 	maxTries = 5
 	// maxGuesses bounds the wrong passwords of an hour, and the wrong second passwords of a day.
 	maxGuesses = 10
-	// longCodeLife is how long all who ask get the same long code. 6 h: strangers cause four more a day.
-	longCodeLife = 6 * time.Hour
+	// longCodeTTL is how long all who ask get the same long code. 6 h: strangers cause four more a day.
+	longCodeTTL = 6 * time.Hour
 	// maxLongCodes bounds those of a day that come without a pause. Only somebody who answers them can get more than four.
 	maxLongCodes = 6
 	// longCodePause is the time between later ones. 1 h: so long a thief who has answered them all keeps the owner out.
@@ -41,8 +41,8 @@ const (
 
 var attempts = entity.OneRow[pb.Attempts]()
 
-// allowance returns how many attempts are allowed in which time, and the first pause between them.
-func allowance(tx *entity.Tx, way pb.Credential_Way) (most int, window, pause time.Duration) {
+// attemptLimits returns how many attempts are allowed in which time, and the first pause between them.
+func attemptLimits(tx *entity.Tx, way pb.Credential_Way) (most int, window, pause time.Duration) {
 	switch way {
 	case pb.Credential_PASSWORD:
 		return maxGuesses, time.Hour, 0
@@ -52,13 +52,13 @@ func allowance(tx *entity.Tx, way pb.Credential_Way) (most int, window, pause ti
 	return codesPerDay.Of(tx), day, codePause.Of(tx)
 }
 
-// after returns the pause after a number of codes that were not answered.
-func after(unanswered int, pause time.Duration) time.Duration {
+// codeBackoff returns the pause after a number of codes that were not answered.
+func codeBackoff(unanswered int, pause time.Duration) time.Duration {
 	return pause * []time.Duration{0, 1, 2, 5}[min(unanswered, 3)]
 }
 
 func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse, error) {
-	most, window, pause := allowance(tx, req.Way)
+	most, window, pause := attemptLimits(tx, req.Way)
 	row, me := attempts.Edit(tx), binary.BigEndian.Uint64(tx.KeyedHash("attempt", req.Name, tx.Caller().Device))
 	row.Attempts = slices.DeleteFunc(row.Attempts, func(a *pb.Attempts_Attempt) bool { return !within(tx, a.At, window) })
 	isKnown := req.Known && len(row.Attempts) < maxAttempts
@@ -76,7 +76,7 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 			}
 		}
 	}
-	switch wait := after(unanswered, pause); {
+	switch wait := codeBackoff(unanswered, pause); {
 	case counted >= most && !isKnown && req.Way.Leads():
 		return beginLong(tx, row, req.Id)
 	case counted >= most:
@@ -87,14 +87,14 @@ func begin(tx *entity.Tx, req *pb.BeginAttemptRequest) (*pb.BeginAttemptResponse
 	row.Attempts = append(row.Attempts, &pb.Attempts_Attempt{Id: req.Id, Device: me, At: tx.Now().UnixMilli(), Known: isKnown})
 	row.Until = tx.Now().Add(window).UnixMilli()
 	attempts.Put(tx, row)
-	return &pb.BeginAttemptResponse{AgainIn: uint32(after(unanswered+1, pause) / time.Second)}, nil
+	return &pb.BeginAttemptResponse{AgainIn: uint32(codeBackoff(unanswered+1, pause) / time.Second)}, nil
 }
 
 // beginLong returns the long code that is valid now, or begins one.
 func beginLong(tx *entity.Tx, row *pb.Attempts, id uint64) (*pb.BeginAttemptResponse, error) {
 	sent, last := 0, int64(0)
 	for _, a := range row.Attempts {
-		if a.LongCode && !a.Answered && within(tx, a.At, longCodeLife) {
+		if a.LongCode && !a.Answered && within(tx, a.At, longCodeTTL) {
 			return &pb.BeginAttemptResponse{LongId: a.Id}, nil
 		}
 		if a.LongCode {

@@ -39,14 +39,14 @@ func list(v *entity.View, _ *pb.ListCredentialsRequest) (*pb.ListCredentialsResp
 		resp.Anchor = item(c)
 	}
 	resp.Former = warning(v)
-	if row, ok := takeBacks.Get(v); ok {
+	if row, ok := reclaims.Get(v); ok {
 		resp.TakeBack = &pb.TakeBackItem{At: row.At, Here: row.Device == v.Caller().Device}
 	}
 	for key, d := range user.KnownDevices.Scan(v, nil) {
 		if key == thisDevice(v) && user.OnProbation(v, d) {
 			resp.TrustedAt = d.TrustedAt
 		}
-		if judges(v, d) {
+		if mayReviewDevice(v, d) {
 			resp.Unusual = append(resp.Unusual, &pb.UnusualSignIn{DeviceId: key.Device, Entry: d.Unusual})
 		} else if reminded(v, key, d) {
 			resp.Unusual = append(resp.Unusual, &pb.UnusualSignIn{DeviceId: key.Device, Entry: d.Reminder, Reminder: true})
@@ -62,18 +62,18 @@ func item(c *pb.Credential) *pb.CredentialItem {
 func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialResponse, error) {
 	c, resp := req.Proved.Credential, &pb.KeepCredentialResponse{}
 	allowed := requireConfirmed
-	if req.Present && (c.Way == pb.Credential_OTHER_DEVICE || onlyWayLost(tx, req)) {
+	if req.Present && (c.Way == pb.Credential_OTHER_DEVICE || replacesOnlyMethod(tx, req)) {
 		allowed = requireTrusted
 	}
-	if err := cmp.Or(allowed(tx), requireNoTakeBack(tx)); err != nil {
+	if err := cmp.Or(allowed(tx), requireNoReclaim(tx)); err != nil {
 		return nil, err
 	}
 	if owns(tx, req.Proved) {
-		overrule(tx)
+		applyServerOverride(tx)
 		return resp, nil
 	}
 	later, err := numberWaits(tx, req)
-	if err := cmp.Or(err, user.Claim(tx, tx.Caller().User), fits(tx, c), spend(tx, req.Proved)); err != nil {
+	if err := cmp.Or(err, user.Claim(tx, tx.Caller().User), validateCredential(tx, c), consumeProof(tx, req.Proved)); err != nil {
 		return nil, err
 	}
 	switch {
@@ -89,7 +89,7 @@ func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialRespo
 			return nil, err
 		}
 		replace(tx, c, req.Replaces)
-		overrule(tx)
+		applyServerOverride(tx)
 		noteNumber(tx, req.Proved)
 	}
 	return resp, nil
@@ -98,8 +98,8 @@ func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialRespo
 // replace adds a credential, and ends what the earlier one of its kind has begun.
 func replace(tx *entity.Tx, c *pb.Credential, replaces string) {
 	endConfirmations(tx)
-	if !several(c.Way) {
-		endWaitsWith(tx, c.Way)
+	if !allowsMultiple(c.Way) {
+		signOutProbationary(tx, c.Way)
 	}
 	if c.Way == pb.Credential_PHONE {
 		dropNewNumber(tx)
@@ -107,12 +107,12 @@ func replace(tx *entity.Tx, c *pb.Credential, replaces string) {
 	add(tx, c, replaces)
 }
 
-// fits returns an error if the user cannot have a credential.
-func fits(tx *entity.Tx, c *pb.Credential) error {
+// validateCredential returns an error if the user cannot have a credential.
+func validateCredential(tx *entity.Tx, c *pb.Credential) error {
 	switch all := listed(tx); {
 	case utf8.RuneCountInString(c.Label) > maxLabelChars || strings.ContainsFunc(c.Label, unicode.IsControl):
 		return entity.Errorf(entity.Invalid, "a label or a hint has at most %d characters, in one line", maxLabelChars)
-	case several(c.Way) && len(all) >= maxCredentials:
+	case allowsMultiple(c.Way) && len(all) >= maxCredentials:
 		return entity.Errorf(entity.TooLarge, "you can have at most %d ways to sign in; remove one first", maxCredentials)
 	case slices.ContainsFunc(all, func(other *pb.Credential) bool { return other.Name == c.Name }), c.Way == pb.Credential_RECOVERY_MAIL && anchor(tx).GetName() == c.Name:
 		return entity.Errorf(entity.Conflict, "the recovery address must differ from the one with which you sign in; otherwise one mailbox would be both factors")
@@ -122,27 +122,27 @@ func fits(tx *entity.Tx, c *pb.Credential) error {
 	return nil
 }
 
-// several reports whether a user can have more than one credential of a kind.
-func several(way pb.Credential_Way) bool {
+// allowsMultiple reports whether a user can have more than one credential of a kind.
+func allowsMultiple(way pb.Credential_Way) bool {
 	return way == pb.Credential_PASSKEY || way == pb.Credential_PROVIDER
 }
 
 // add stores a credential, in the place of an earlier one of its kind. Ids say which is older. It takes
 // over that of the earlier one, and an anchor that comes back gets its own.
 func add(tx *entity.Tx, c *pb.Credential, replaces string) {
-	own, what, back := user.Credentials.Edit(tx), pb.SecurityEntry_CREDENTIAL_ADDED, wayBack(tx).GetCredential()
+	own, what, back := user.Credentials.Edit(tx), pb.SecurityEntry_CREDENTIAL_ADDED, formerAnchor(tx).GetCredential()
 	old := pb.FindCredential(own.Credentials, c.Way, "")
-	if old != nil && !several(c.Way) {
+	if old != nil && !allowsMultiple(c.Way) {
 		unlist(tx, own, old)
 		what = pb.SecurityEntry_CREDENTIAL_REPLACED
 	}
 	if same(back, c) {
 		c = back.CloneVT()
-		endWayBack(tx)
+		dropFormerAnchor(tx)
 	} else {
 		own.LastId++
 		c = c.CloneVT()
-		if c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli(); old != nil && !several(c.Way) {
+		if c.Id, c.AddedAt = own.LastId, tx.Now().UnixMilli(); old != nil && !allowsMultiple(c.Way) {
 			c.Id = old.Id
 		}
 		if mine, _ := user.KnownDevices.Get(tx, thisDevice(tx)); !vouched(tx, mine) {
@@ -209,27 +209,27 @@ func remove(tx *entity.Tx, req *pb.RemoveCredentialRequest) (*pb.RemoveCredentia
 				return nil, err
 			}
 			drop(tx, c)
-			overrule(tx)
+			applyServerOverride(tx)
 			endConfirmations(tx)
-			endWaitsWith(tx, c.Way)
+			signOutProbationary(tx, c.Way)
 		}
 	}
 	if before && !canSignIn(tx, named) && tx.Caller().Key() == "" {
-		return nil, errLastWay()
+		return nil, errLastMethod()
 	}
 	return &pb.RemoveCredentialResponse{}, nil
 }
 
 // canSignIn reports whether the user has a way in. A password needs a name that leads to it.
 func canSignIn(v entity.Viewer, hasUsername bool) bool {
-	return slices.ContainsFunc(listed(v), func(c *pb.Credential) bool { return opens(c, hasUsername) })
+	return slices.ContainsFunc(listed(v), func(c *pb.Credential) bool { return allowsSignIn(c, hasUsername) })
 }
 
-func opens(c *pb.Credential, hasUsername bool) bool {
+func allowsSignIn(c *pb.Credential, hasUsername bool) bool {
 	return c.Way.Leads() || c.Way == pb.Credential_PASSKEY || c.Way == pb.Credential_PASSWORD && hasUsername
 }
 
-func errLastWay() error {
+func errLastMethod() error {
 	return entity.Errorf(entity.Conflict, "you could not sign in without this; add another way first")
 }
 
@@ -249,7 +249,7 @@ func mayRename(v *entity.View, req *pb.MayRenameRequest) (*pb.MayRenameResponse,
 	case v.Caller().Key() != "" || user.Credential(v, pb.Credential_PASSWORD) == nil:
 		return &pb.MayRenameResponse{}, nil
 	case req.Drops != "" && !canSignIn(v, false):
-		return nil, errLastWay()
+		return nil, errLastMethod()
 	}
 	return &pb.MayRenameResponse{}, requireConfirmed(v)
 }
@@ -259,7 +259,7 @@ func lose(tx *entity.Tx, req *pb.LoseCredentialRequest) (*pb.LoseCredentialRespo
 	for _, c := range user.Credentials.Edit(tx).Credentials {
 		if c.Name == req.Name && c.Way.Leads() {
 			if !dormant(tx) {
-				keepWayBack(tx, c)
+				keepFormerAnchor(tx, c)
 			}
 			drop(tx, c)
 		}

@@ -32,7 +32,7 @@ func look(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, er
 	proved := ok && (device.ApprovedBy == "" || device.ConfirmedAt != 0)
 	return &pb.LookAtLoginResponse{
 		Credentials: user.Credentials.Edit(v).Credentials, Known: proved, Dormant: dormant(v), Exists: user.Accounts.Edit(v).CreatedAt != 0,
-		Former: wayBack(v), Urgent: newLock(v) || newNumbers.Has(v) || user.Credentials.Edit(v).ResetAt != 0, KeptOut: barFor(v) != nil,
+		Former: formerAnchor(v), Urgent: hasNewSecondPassword(v) || newNumbers.Has(v) || user.Credentials.Edit(v).ResetAt != 0, KeptOut: barFor(v) != nil,
 		Username: user.Profiles.Edit(v).Username,
 	}, nil
 }
@@ -44,7 +44,7 @@ func dormant(v entity.Viewer) bool {
 
 // numberOnly reports whether nothing but a phone number speaks for the caller.
 func numberOnly(v entity.Viewer, first *pb.Proved) bool {
-	return first.Credential.Way == pb.Credential_PHONE && !familiar(v)
+	return first.Credential.Way == pb.Credential_PHONE && !isTrustedDevice(v)
 }
 
 func create(tx *entity.Tx, req *pb.CreateAccountRequest) (*pb.CreateAccountResponse, error) {
@@ -75,14 +75,14 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	with := anchor(tx)
 	anchored := same(with, req.First.Credential)
 	takes, away := req.TakeBack && anchored, !owns(tx, req.First)
-	if away && (!takes || wayBack(tx) == nil) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
+	if away && (!takes || formerAnchor(tx) == nil) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
 		return nil, errSpent()
 	}
-	unlocks := takes && newLock(tx)
-	if more := missing(tx, req, unlocks); more != nil {
+	unlocks := takes && hasNewSecondPassword(tx)
+	if more := missingFactor(tx, req, unlocks); more != nil {
 		return more, nil
 	}
-	if err := cmp.Or(spend(tx, req.First), second(tx, req.Second)); err != nil {
+	if err := cmp.Or(consumeProof(tx, req.First), useSecondFactor(tx, req.Second)); err != nil {
 		return nil, err
 	}
 	if req.TakeBack && !anchored {
@@ -91,8 +91,8 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	if away {
 		add(tx, with, req.Replaces)
 	}
-	if meet(tx, req); takes {
-		if err := beginTakeBack(tx, with, unlocks); err != nil {
+	if recordSignIn(tx, req); takes {
+		if err := beginReclaim(tx, with, unlocks); err != nil {
 			return nil, err
 		}
 	}
@@ -100,10 +100,10 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	return &pb.EnterResponse{IssuedAt: issue(tx, &pb.Login{Id: req.First.Id, Created: created, TookBack: req.TakeBack}, req.City), Created: created}, nil
 }
 
-// missing returns why the first proof is not enough, or nil. A passkey is two factors by itself. Whoever
+// missingFactor returns why the first proof is not enough, or nil. A passkey is two factors by itself. Whoever
 // may be the new owner of a number learns nothing about the account. With unlocks, the second password is not
 // asked for.
-func missing(tx *entity.Tx, req *pb.EnterRequest, unlocks bool) *pb.EnterResponse {
+func missingFactor(tx *entity.Tx, req *pb.EnterRequest, unlocks bool) *pb.EnterResponse {
 	password, recycled := user.Credential(tx, pb.Credential_SECOND_PASSWORD), numberOnly(tx, req.First) && dormant(tx)
 	if unlocks {
 		password = nil
@@ -119,18 +119,18 @@ func missing(tx *entity.Tx, req *pb.EnterRequest, unlocks bool) *pb.EnterRespons
 	return &pb.EnterResponse{SecondFactor: &pb.SecondFactor{
 		Hint: password.Label, Recovery: user.Credential(tx, pb.Credential_RECOVERY_MAIL).GetLabel(),
 		Passkey: user.Credential(tx, pb.Credential_PASSKEY) != nil, ResetAt: user.Credentials.Edit(tx).ResetAt,
-		TakeBack: newLock(tx) && same(anchor(tx), req.First.Credential),
+		TakeBack: hasNewSecondPassword(tx) && same(anchor(tx), req.First.Credential),
 	}}
 }
 
-// second uses a second factor, if there is one. A code for the recovery address removes the second
+// useSecondFactor uses a second factor, if there is one. A code for the recovery address removes the second
 // password.
-func second(tx *entity.Tx, p *pb.Proved) error {
+func useSecondFactor(tx *entity.Tx, p *pb.Proved) error {
 	switch {
 	case p == nil:
 		return nil
 	case p.Credential.Way == pb.Credential_MAIL && p.Credential.Name == user.Credential(tx, pb.Credential_RECOVERY_MAIL).GetName():
-		if err := requireNoTakeBack(tx); err != nil {
+		if err := requireNoReclaim(tx); err != nil {
 			return err
 		}
 		drop(tx, user.Credential(tx, pb.Credential_SECOND_PASSWORD))
@@ -139,7 +139,7 @@ func second(tx *entity.Tx, p *pb.Proved) error {
 	default:
 		return entity.Errorf(entity.Denied, "use your second password, a passkey, or a code for your recovery address")
 	}
-	return spend(tx, p)
+	return consumeProof(tx, p)
 }
 
 // owns reports whether a proof is for a credential that the user has now.
@@ -148,10 +148,10 @@ func owns(v entity.Viewer, p *pb.Proved) bool {
 	return p.Credential.Name != "" && pb.FindCredential(own.GetCredentials(), p.Credential.Way, p.Credential.Name) != nil
 }
 
-// spend uses a proof up. The counter of a passkey must rise; otherwise somebody has a copy of it.
-func spend(tx *entity.Tx, p *pb.Proved) error {
+// consumeProof uses a proof up. The counter of a passkey must rise; otherwise somebody has a copy of it.
+func consumeProof(tx *entity.Tx, p *pb.Proved) error {
 	lately, device := 0, fmt.Sprintf("%x", tx.KeyedHash("proofs", p.Credential.Name)[:8])
-	if familiar(tx) || tx.Caller().Key() != "" {
+	if isTrustedDevice(tx) || tx.Caller().Key() != "" {
 		device = tx.Caller().Device
 	}
 	for key, row := range used.Scan(tx, nil) {
@@ -197,7 +197,7 @@ func rotate(tx *entity.Tx, req *pb.RotateRequest) (*pb.RotateResponse, error) {
 		return &pb.RotateResponse{}, nil
 	}
 	if !within(tx, device.ConnectedAt, user.ConnectedAtPrecision) { // It stays known for as long as it is used.
-		remember(tx, user.KnownDevices.Edit(tx, thisDevice(tx)))
+		putKnownDevice(tx, user.KnownDevices.Edit(tx, thisDevice(tx)))
 	}
 	return &pb.RotateResponse{IssuedAt: issue(tx, &pb.Login{Id: login.Id, Rotations: req.Rotations + 1, Request: req.Request}, device.City)}, nil
 }

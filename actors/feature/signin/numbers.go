@@ -29,7 +29,7 @@ func numberConfirmed(v entity.Viewer) bool {
 func noteNumber(tx *entity.Tx, p *pb.Proved) {
 	if device := user.KnownDevices.Edit(tx, thisDevice(tx)); p.Credential.Way == pb.Credential_PHONE && tx.Caller().Key() == "" {
 		device.NumberConfirmedAt = tx.Now().UnixMilli()
-		remember(tx, device)
+		putKnownDevice(tx, device)
 		dropNewNumber(tx)
 	}
 }
@@ -45,11 +45,11 @@ func numberWaits(tx *entity.Tx, req *pb.KeepCredentialRequest) (bool, error) {
 	case !req.NumberLost:
 		return false, entity.Errorf(entity.Denied, "confirm your old number with a code first, or say that you have lost it")
 	}
-	return true, requireNoFollower(tx, user.Credential(tx, pb.Credential_PHONE))
+	return true, requireNotNextAnchor(tx, user.Credential(tx, pb.Credential_PHONE))
 }
 
-// onlyWayLost reports whether a request replaces a lost number, without which nothing can be confirmed.
-func onlyWayLost(tx *entity.Tx, req *pb.KeepCredentialRequest) bool {
+// replacesOnlyMethod reports whether a request replaces a lost number, without which nothing can be confirmed.
+func replacesOnlyMethod(tx *entity.Tx, req *pb.KeepCredentialRequest) bool {
 	all := listed(tx)
 	return req.NumberLost && req.Proved.Credential.Way == pb.Credential_PHONE && len(all) == 1 && all[0].Way == pb.Credential_PHONE && !numberConfirmed(tx)
 }

@@ -14,57 +14,57 @@ import (
 // all other devices are signed out, and only the anchor and a second password that guards stay. If the device has
 // to wait, so does this. It then goes on whatever happens to that device, and no credential can change meanwhile.
 
-var takeBacks = entity.OneRow[pb.TakeBack]()
+var reclaims = entity.OneRow[pb.TakeBack]()
 
-// beginTakeBack is called when the caller's device has signed in with the anchor. If another device has begun,
+// beginReclaim is called when the caller's device has signed in with the anchor. If another device has begun,
 // the caller's takes its place, and the time stays. With unlocks the second password goes, too.
-func beginTakeBack(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
+func beginReclaim(tx *entity.Tx, with *pb.Credential, unlocks bool) error {
 	user.CancelDeletion(tx)
 	dropNewNumber(tx)
 	stopReset(tx)
 	device, _ := user.KnownDevices.Get(tx, thisDevice(tx))
-	old, begun := takeBacks.Get(tx)
+	old, begun := reclaims.Get(tx)
 	row := &pb.TakeBack{Credential: with, At: device.TrustedAt, Device: tx.Caller().Device, Unlocks: unlocks || old.GetUnlocks()}
 	switch own, _ := user.Credentials.Get(tx); {
 	case !user.OnProbation(tx, device):
-		takeBack(tx, row)
+		reclaimAccount(tx, row)
 		return nil
 	case within(tx, max(own.TakeBackStoppedAt, own.TakenBackAt), confirmedFor): // Its owner may be changing a password that others know.
 		return entity.Errorf(entity.Exhausted, "a take-back of this account has just ended; try again in %d minutes", confirmedFor/time.Minute)
 	case begun:
 		row.At = min(row.At, old.At)
 	}
-	if wait(tx, row) {
-		takeBack(tx, row)
+	if scheduleReclaim(tx, row) {
+		reclaimAccount(tx, row)
 	} else {
 		changed(tx, user.Credentials.Edit(tx), with.Way, pb.SecurityEntry_TAKE_BACK_BEGUN)
 	}
 	return nil
 }
 
-// wait stores a row and sets its timer, unless its time is over.
-func wait(tx *entity.Tx, row *pb.TakeBack) (over bool) {
+// scheduleReclaim stores a row and sets its timer, unless its time is over.
+func scheduleReclaim(tx *entity.Tx, row *pb.TakeBack) (over bool) {
 	end, over := tx.WaitUntil(time.UnixMilli(row.At), probation.Of(tx), &pb.EndTakeBackRequest{})
 	if row.At = end.UnixMilli(); !over {
-		takeBacks.Put(tx, row)
+		reclaims.Put(tx, row)
 	}
 	return over
 }
 
 // endTakeBack runs as the device that has last asked. It may run early.
 func endTakeBack(tx *entity.Tx, _ *pb.EndTakeBackRequest) (*pb.EndTakeBackResponse, error) {
-	switch row := takeBacks.Edit(tx); {
-	case row.Credential == nil || row.Device != tx.Caller().Device || !wait(tx, row):
+	switch row := reclaims.Edit(tx); {
+	case row.Credential == nil || row.Device != tx.Caller().Device || !scheduleReclaim(tx, row):
 	case owns(tx, &pb.Proved{Credential: row.Credential}):
-		takeBack(tx, row)
+		reclaimAccount(tx, row)
 	default: // Another account has got the name. Without it no way in would be left.
-		dropTakeBack(tx)
+		dropReclaim(tx)
 	}
 	return &pb.EndTakeBackResponse{}, nil
 }
 
-func takeBack(tx *entity.Tx, row *pb.TakeBack) {
-	forgetTakeBack(tx)
+func reclaimAccount(tx *entity.Tx, row *pb.TakeBack) {
+	forgetReclaim(tx)
 	for _, c := range slices.Backward(user.Credentials.Edit(tx).Credentials) {
 		if !same(row.Credential, c) && (c.Way != pb.Credential_SECOND_PASSWORD || row.Unlocks) {
 			drop(tx, c)
@@ -84,46 +84,46 @@ func stopTakeBack(tx *entity.Tx, req *pb.ObjectToTakeBackRequest) (*pb.ObjectToT
 	if err := requireSignedIn(tx); err != nil {
 		return nil, err
 	}
-	row, ok := takeBacks.Get(tx)
+	row, ok := reclaims.Get(tx)
 	switch {
 	case !ok:
 		return nil, entity.Errorf(entity.NotFound, "nobody is taking this account back")
 	case tx.Caller().Key() != "":
-		dropTakeBack(tx)
+		dropReclaim(tx)
 		return &pb.ObjectToTakeBackResponse{}, nil
 	case !same(row.Credential, req.Proved.Credential):
 		return nil, errNoAnchor(row.Credential)
 	}
-	if err := spend(tx, req.Proved); err != nil {
+	if err := consumeProof(tx, req.Proved); err != nil {
 		return nil, err
 	}
-	dropTakeBack(tx)
+	dropReclaim(tx)
 	if user.Credential(tx, pb.Credential_SECOND_PASSWORD) == nil {
 		setConfirmed(tx)
 	}
-	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return user.OnProbation(tx, d) })...)
+	signOutAndForget(tx, others(tx, func(d *pb.KnownDevice) bool { return user.OnProbation(tx, d) })...)
 	return &pb.ObjectToTakeBackResponse{}, nil
 }
 
-func dropTakeBack(tx *entity.Tx) {
-	if row, ok := takeBacks.Get(tx); ok {
-		forgetTakeBack(tx)
+func dropReclaim(tx *entity.Tx) {
+	if row, ok := reclaims.Get(tx); ok {
+		forgetReclaim(tx)
 		own := user.Credentials.Edit(tx)
 		own.TakeBackStoppedAt = tx.Now().UnixMilli()
 		changed(tx, own, row.Credential.Way, pb.SecurityEntry_TAKE_BACK_STOPPED)
 	}
 }
 
-func forgetTakeBack(tx *entity.Tx) {
-	if takeBacks.Has(tx) {
-		takeBacks.Delete(tx)
+func forgetReclaim(tx *entity.Tx) {
+	if reclaims.Has(tx) {
+		reclaims.Delete(tx)
 		tx.CancelTimer(nil, &pb.EndTakeBackRequest{})
 	}
 }
 
-// requireNoTakeBack returns an error while the account is being taken back, except for a server key.
-func requireNoTakeBack(v entity.Viewer) error {
-	if row, ok := takeBacks.Get(v); ok && v.Caller().Key() == "" {
+// requireNoReclaim returns an error while the account is being taken back, except for a server key.
+func requireNoReclaim(v entity.Viewer) error {
+	if row, ok := reclaims.Get(v); ok && v.Caller().Key() == "" {
 		return entity.Errorf(entity.Denied, "this account is being taken back, so this cannot be done until %s", user.FormatTime(row.At))
 	}
 	return nil

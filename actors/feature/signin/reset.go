@@ -15,12 +15,12 @@ func askReset(tx *entity.Tx, req *pb.AskResetRequest) (*pb.AskResetResponse, err
 	switch {
 	case !owns(tx, req.First) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}):
 		return nil, errSpent()
-	case takeBacks.Has(tx):
-		return nil, requireNoTakeBack(tx)
+	case reclaims.Has(tx):
+		return nil, requireNoReclaim(tx)
 	case req.First.Credential.Way == pb.Credential_OTHER_DEVICE:
 		return nil, entity.Errorf(entity.Denied, "reset the second password on the device that is signed in")
 	}
-	if err := requireNoFollower(tx, req.First.Credential); err != nil && numberOnly(tx, req.First) {
+	if err := requireNotNextAnchor(tx, req.First.Credential); err != nil && numberOnly(tx, req.First) {
 		return nil, err
 	}
 	own := beginReset(tx, numberOnly(tx, req.First))
@@ -35,7 +35,7 @@ func setReset(tx *entity.Tx, req *pb.SetResetRequest) (*pb.SetResetResponse, err
 		stopReset(tx)
 		return &pb.SetResetResponse{}, nil
 	}
-	if err := requireNoTakeBack(tx); err != nil {
+	if err := requireNoReclaim(tx); err != nil {
 		return nil, err
 	}
 	beginReset(tx, false)

@@ -16,13 +16,13 @@ const (
 	fastestKmPerHour = 1000
 )
 
-// doubts returns what is unusual about a sign-in on a new device.
-func doubts(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Doubt) {
+// riskSignals returns what is unusual about a sign-in on a new device.
+func riskSignals(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Doubt) {
 	usualNetwork, tooFar, lately := false, false, 0
 	for _, d := range user.KnownDevices.Scan(tx, nil) {
 		if !user.OnProbation(tx, d) {
 			usualNetwork = usualNetwork || d.Network == req.Network
-			tooFar = tooFar || within(tx, d.SeenAt, journey(d.Region, req.Region))
+			tooFar = tooFar || within(tx, d.SeenAt, minTravelTime(d.Region, req.Region))
 		}
 		if within(tx, d.Unusual.GetAt(), time.Hour) {
 			lately++
@@ -45,8 +45,8 @@ func doubts(tx *entity.Tx, req *pb.EnterRequest) (all []pb.SecurityEntry_Doubt) 
 	return all
 }
 
-// journey returns the shortest time from one region to another; 0 if one is unknown.
-func journey(from, to *pb.Region) time.Duration {
+// minTravelTime returns the shortest time from one region to another; 0 if one is unknown.
+func minTravelTime(from, to *pb.Region) time.Duration {
 	if from == nil || to == nil {
 		return 0
 	}

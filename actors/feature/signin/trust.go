@@ -29,7 +29,7 @@ func thisDevice(v entity.Viewer) pb.KnownDeviceKey {
 	return pb.KnownDeviceKey{Device: v.Caller().Device}
 }
 
-func remember(tx *entity.Tx, device *pb.KnownDevice) {
+func putKnownDevice(tx *entity.Tx, device *pb.KnownDevice) {
 	device.UsedAt = tx.Now().UnixMilli()
 	device.AddedAt = cmp.Or(device.AddedAt, device.UsedAt)
 	user.KnownDevices.Put(tx, thisDevice(tx), device)
@@ -39,8 +39,8 @@ func remember(tx *entity.Tx, device *pb.KnownDevice) {
 	}
 }
 
-// familiar reports whether the caller's device is known, and does not wait.
-func familiar(v entity.Viewer) bool {
+// isTrustedDevice reports whether the caller's device is known, and does not wait.
+func isTrustedDevice(v entity.Viewer) bool {
 	device, ok := user.KnownDevices.Get(v, thisDevice(v))
 	return ok && !user.OnProbation(v, device)
 }
@@ -51,21 +51,21 @@ func distrust(tx *entity.Tx) {
 		user.KnownDevices.Delete(tx, thisDevice(tx))
 	} else {
 		device.TrustedAt = tx.Now().Add(probation.Of(tx)).UnixMilli()
-		remember(tx, device)
+		putKnownDevice(tx, device)
 	}
 }
 
-// meet records a sign-in, and decides how far its device is trusted. Signing in again ends no wait,
+// recordSignIn records a sign-in, and decides how far its device is trusted. Signing in again ends no wait,
 // except with two factors.
-func meet(tx *entity.Tx, req *pb.EnterRequest) {
+func recordSignIn(tx *entity.Tx, req *pb.EnterRequest) {
 	way, device := req.First.Credential.Way, user.KnownDevices.Edit(tx, thisDevice(tx))
 	entry := &pb.SecurityEntry{What: pb.SecurityEntry_SIGNED_IN, Way: way, Detail: entity.DeviceName(req.Model, req.Os), Network: req.Network, City: req.City}
 	switch own := user.Credentials.Edit(tx); {
 	case device.UsedAt != 0:
 	case way == pb.Credential_OTHER_DEVICE:
 		entry.Doubts, device.ApprovedBy = []pb.SecurityEntry_Doubt{pb.SecurityEntry_NEW_DEVICE}, user.Credential(tx, way).Verifier
-	case own.SignedIn || req.First.NewSimCard || hasElder(tx, tx.Now().UnixMilli()):
-		entry.Doubts = doubts(tx, req)
+	case own.SignedIn || req.First.NewSimCard || hasOlderDevice(tx, tx.Now().UnixMilli()):
+		entry.Doubts = riskSignals(tx, req)
 	}
 	user.LogSecurityEvent(tx, entry)
 	if len(entry.Doubts) > 0 {
@@ -86,7 +86,7 @@ func meet(tx *entity.Tx, req *pb.EnterRequest) {
 		endWaiting(tx)
 	}
 	forgetFormer(tx)
-	remember(tx, device)
+	putKnownDevice(tx, device)
 	noteNumber(tx, req.First)
 }
 
@@ -150,7 +150,7 @@ func confirmed(v entity.Viewer) bool {
 }
 
 func requireConfirmed(v entity.Viewer) error {
-	if err := cmp.Or(requireTrusted(v), requireNoTakeBack(v)); err != nil || confirmed(v) {
+	if err := cmp.Or(requireTrusted(v), requireNoReclaim(v)); err != nil || confirmed(v) {
 		return err
 	}
 	return entity.Errorf(entity.Denied, "confirm first that it is you (Credentials.Confirm)")
@@ -162,11 +162,11 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 	switch {
 	case err != nil:
 	case twoSteps && !onlyNumber:
-		err = second(tx, req.Proved)
+		err = useSecondFactor(tx, req.Proved)
 	case owns(tx, req.Proved) && tooWeak(tx, req.Proved) && !req.Number:
 		err = entity.Errorf(entity.Denied, "this is too new in your account to confirm a change; use your password or your passkey")
 	case owns(tx, req.Proved) && req.Proved.Credential.Way != pb.Credential_OTHER_DEVICE:
-		err = spend(tx, req.Proved)
+		err = consumeProof(tx, req.Proved)
 	default:
 		err = entity.Errorf(entity.Denied, "this does not belong to your account")
 	}
@@ -182,20 +182,20 @@ func confirm(tx *entity.Tx, req *pb.ConfirmLoginRequest) (*pb.ConfirmLoginRespon
 func setConfirmed(tx *entity.Tx) {
 	if device := user.KnownDevices.Edit(tx, thisDevice(tx)); tx.Caller().Key() == "" {
 		device.ConfirmedAt = tx.Now().UnixMilli()
-		remember(tx, device)
+		putKnownDevice(tx, device)
 	}
 }
 
-// judges reports whether the caller is asked about the unusual sign-in of a device. Only older ones
+// mayReviewDevice reports whether the caller is asked about the unusual sign-in of a device. Only older ones
 // are, so that a stranger with two devices cannot end the warning about each of them with the other.
-func judges(v entity.Viewer, device *pb.KnownDevice) bool {
+func mayReviewDevice(v entity.Viewer, device *pb.KnownDevice) bool {
 	mine, _ := user.KnownDevices.Get(v, thisDevice(v))
 	return device.Unusual != nil && mine.GetAddedAt() < device.AddedAt && device.ApprovedBy != v.Caller().Device && !user.OnProbation(v, mine) && vouched(v, mine)
 }
 
 // vouched reports whether the owner has accepted the caller's device, or has no older one on which they could.
 func vouched(v entity.Viewer, device *pb.KnownDevice) bool {
-	return accepted(v, device) || !hasElder(v, device.AddedAt)
+	return accepted(v, device) || !hasOlderDevice(v, device.AddedAt)
 }
 
 // accepted reports whether there is no warning about a device, or none about the one that has linked it.
@@ -207,8 +207,8 @@ func accepted(v entity.Viewer, device *pb.KnownDevice) bool {
 	return ok && by.Unusual == nil
 }
 
-// hasElder reports whether another device is signed in that came before a time, or with a token of the app.
-func hasElder(v entity.Viewer, at int64) bool {
+// hasOlderDevice reports whether another device is signed in that came before a time, or with a token of the app.
+func hasOlderDevice(v entity.Viewer, at int64) bool {
 	for key := range user.Devices.Scan(v, nil) {
 		if d, _ := user.KnownDevices.Get(v, pb.KnownDeviceKey(key)); key.Device != v.Caller().Device && d.GetAddedAt() < at {
 			return true
@@ -226,11 +226,11 @@ func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDevi
 	}
 	key := pb.KnownDeviceKey{Device: req.DeviceId}
 	device := user.KnownDevices.Edit(tx, key)
-	switch warned, again := judges(tx, device), reminded(tx, key, device); {
+	switch warned, again := mayReviewDevice(tx, device), reminded(tx, key, device); {
 	case !warned && !again:
 		return &pb.RecognizeDeviceResponse{}, nil // Another device has answered.
 	case req.Stranger:
-		disown(tx, key, device.AddedAt)
+		rejectDevice(tx, key, device.AddedAt)
 	default:
 		if warned {
 			device.Unusual, device.TrustedAt = nil, 0
@@ -263,7 +263,7 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 func deletes(tx *entity.Tx, _ *pb.DeleteAccountRequest) error { return requireConfirmed(tx) }
 
 func trusted[Req proto.Message](tx *entity.Tx, _ Req) error {
-	return cmp.Or(requireTrusted(tx), requireNoTakeBack(tx))
+	return cmp.Or(requireTrusted(tx), requireNoReclaim(tx))
 }
 
 func downloads(tx *entity.Tx, req *pb.TakeExportRequest) error {

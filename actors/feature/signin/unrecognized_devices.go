@@ -18,37 +18,37 @@ func endConfirmations(tx *entity.Tx) {
 	}
 }
 
-// endWaitsWith signs out the devices that wait, and came in a way whose credential is gone.
-func endWaitsWith(tx *entity.Tx, way pb.Credential_Way) {
-	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return user.OnProbation(tx, d) && d.Unusual.GetWay() == way })...)
+// signOutProbationary signs out the devices that wait, and came in a way whose credential is gone.
+func signOutProbationary(tx *entity.Tx, way pb.Credential_Way) {
+	signOutAndForget(tx, others(tx, func(d *pb.KnownDevice) bool { return user.OnProbation(tx, d) && d.Unusual.GetWay() == way })...)
 }
 
-// disown ends the device of a stranger, and later ones that the owner has not accepted. Following
+// rejectDevice ends the device of a stranger, and later ones that the owner has not accepted. Following
 // ApprovedBy would not find them all: a stranger can sign out a device in the middle, or use a passkey.
-func disown(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
-	expel(tx, stranger)
-	expel(tx, others(tx, func(d *pb.KnownDevice) bool { return d.AddedAt >= since && judges(tx, d) && !accepted(tx, d) })...)
+func rejectDevice(tx *entity.Tx, stranger pb.KnownDeviceKey, since int64) {
+	signOutAndForget(tx, stranger)
+	signOutAndForget(tx, others(tx, func(d *pb.KnownDevice) bool { return d.AddedAt >= since && mayReviewDevice(tx, d) && !accepted(tx, d) })...)
 	mine, _ := user.KnownDevices.Get(tx, thisDevice(tx))
 	for _, c := range slices.Backward(listed(tx)) {
 		orphan := c.AddedBy != "" && !user.KnownDevices.Has(tx, pb.KnownDeviceKey{Device: c.AddedBy})
-		if orphan && c.AddedAt > mine.GetAddedAt() && dispensable(tx, c) {
+		if orphan && c.AddedAt > mine.GetAddedAt() && removableUnconfirmed(tx, c) {
 			drop(tx, c)
 		}
 	}
 }
 
-// dispensable reports whether a credential may be removed without a confirmation. Whoever has found an old
+// removableUnconfirmed reports whether a credential may be removed without a confirmation. Whoever has found an old
 // phone can call the owner a stranger, and must neither be left with less to prove, nor change the anchor.
-func dispensable(tx *entity.Tx, c *pb.Credential) bool {
+func removableUnconfirmed(tx *entity.Tx, c *pb.Credential) bool {
 	named, with, name := user.Profiles.Edit(tx).Username != "", anchor(tx), oldestName(tx)
 	others := slices.DeleteFunc(listed(tx), func(other *pb.Credential) bool { return other.Id == c.Id })
 	switch {
-	case c.Way == pb.Credential_SECOND_PASSWORD, same(with, c), same(follower(tx), c):
+	case c.Way == pb.Credential_SECOND_PASSWORD, same(with, c), same(nextAnchor(tx), c):
 		return false
 	case name != nil && tooWeak(tx, &pb.Proved{Credential: name}) && !slices.ContainsFunc(others, precedes(name)) && c.Id != name.Id:
 		return false // Without it the new name would be the anchor.
 	}
-	return slices.ContainsFunc(others, func(other *pb.Credential) bool { return opens(other, named) })
+	return slices.ContainsFunc(others, func(other *pb.Credential) bool { return allowsSignIn(other, named) })
 }
 
 // adopt makes the credentials that a device has added the owner's.
@@ -72,8 +72,8 @@ func others(v entity.Viewer, matches func(*pb.KnownDevice) bool) (keys []pb.Know
 	return keys
 }
 
-// expel signs devices out, if they have not left by themselves, and forgets them.
-func expel(tx *entity.Tx, keys ...pb.KnownDeviceKey) {
+// signOutAndForget signs devices out, if they have not left by themselves, and forgets them.
+func signOutAndForget(tx *entity.Tx, keys ...pb.KnownDeviceKey) {
 	for _, key := range keys {
 		user.SignOut(tx, &pb.DeviceSignedOut{DeviceId: key.Device}, pb.SecurityEntry_SIGNED_OUT)
 		user.KnownDevices.Delete(tx, key)

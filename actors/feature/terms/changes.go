@@ -10,7 +10,7 @@ import (
 // replaced is one change.
 func changes(before, after string) (all []*pb.TermsChange) {
 	old, now := strings.Split(before, "\n\n"), strings.Split(after, "\n\n")
-	common := commonParts(old, now)
+	common := lcsTable(old, now)
 	var removed, added []string
 	flush := func() {
 		for i := range max(len(removed), len(added)) {
@@ -43,9 +43,9 @@ func changes(before, after string) (all []*pb.TermsChange) {
 	return all
 }
 
-// commonParts returns how many paragraphs old[i:] and now[j:] have in common, in order. The texts
+// lcsTable returns how many paragraphs old[i:] and now[j:] have in common, in order. The texts
 // have a few hundred at most (see package policies).
-func commonParts(old, now []string) [][]uint16 {
+func lcsTable(old, now []string) [][]uint16 {
 	common := make([][]uint16, len(old)+1)
 	for i := range common {
 		common[i] = make([]uint16, len(now)+1)

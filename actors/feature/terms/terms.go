@@ -34,7 +34,7 @@ func get(v *entity.View, req *pb.GetTermsRequest) (*pb.GetTermsResponse, error) 
 	case shown == nil:
 		return &pb.GetTermsResponse{}, nil
 	}
-	text := in(shown, req.Language)
+	text := textIn(shown, req.Language)
 	resp := &pb.GetTermsResponse{
 		Version: shown.Number, From: shown.From.UnixMilli(), Required: user.TermsRequired(v),
 		Language: text.Language, Text: text.Text, Accepted: user.LastConsent(v, user.Terms).GetVersion(),
@@ -43,13 +43,13 @@ func get(v *entity.View, req *pb.GetTermsRequest) (*pb.GetTermsResponse, error) 
 		resp.Next = current.Number + 1
 	}
 	if old := all.Version(resp.Accepted); old != nil && old.Number != shown.Number {
-		resp.Changes = changes(in(old, text.Language).Text, text.Text)
+		resp.Changes = changes(textIn(old, text.Language).Text, text.Text)
 	}
 	return resp, nil
 }
 
-// in returns the text in a language such as "zh-CN", or else the first one.
-func in(version *entity.TermsVersion, language string) entity.TermsText {
+// textIn returns the text in a language such as "zh-CN", or else the first one.
+func textIn(version *entity.TermsVersion, language string) entity.TermsText {
 	short, _, _ := strings.Cut(strings.ToLower(language), "-")
 	for _, text := range version.Texts {
 		if text.Language == short {

@@ -30,33 +30,33 @@ func expirePage(p *entity.Policy) int {
 	return min(entity.StepReads.Of(p)/expireReads, entity.StepWrites.Of(p)/expireWrites)
 }
 
-var keepings = entity.TableBy[pb.KeepingKey]() // by the first seq of the section
+var retentionRows = entity.TableBy[pb.KeepingKey]() // by the first seq of the section
 
-// stretches contains all sections of a conversation. There are few, because the number of
+// sections contains all sections of a conversation. There are few, because the number of
 // changes is limited.
-var stretches = entity.NewDerived(keepings, func(v entity.Viewer) (all []stretch) {
-	for key, k := range keepings.Scan(v, nil) {
-		all = append(all, stretch{key.Seq, k})
+var sections = entity.NewDerived(retentionRows, func(v entity.Viewer) (all []section) {
+	for key, k := range retentionRows.Scan(v, nil) {
+		all = append(all, section{key.Seq, k})
 	}
 	return all
 })
 
-type stretch struct {
+type section struct {
 	from uint64
 	*pb.Keeping
 }
 
-func (s stretch) key() pb.KeepingKey { return pb.KeepingKey{Seq: s.from} }
+func (s section) key() pb.KeepingKey { return pb.KeepingKey{Seq: s.from} }
 
-// maxStretches is the largest number of sections in a conversation.
-const maxStretches = 64
+// maxSections is the largest number of sections in a conversation.
+const maxSections = 64
 
-// now returns the section to which a new message belongs. If there is none, messages are kept
+// currentSection returns the section to which a new message belongs. If there is none, messages are kept
 // without a limit.
-func now(v entity.Viewer) (last stretch, ok bool) {
-	all := stretches.Of(v)
+func currentSection(v entity.Viewer) (last section, ok bool) {
+	all := sections.Of(v)
 	if len(all) == 0 {
-		return stretch{Keeping: &pb.Keeping{}}, false
+		return section{Keeping: &pb.Keeping{}}, false
 	}
 	return all[len(all)-1], true
 }
@@ -72,7 +72,7 @@ func setAutoDelete(tx *entity.Tx, req *pb.SetAutoDeleteRequest) (*pb.SetAutoDele
 		}
 	}
 	step, most := autoDeleteStep.Of(tx), autoDeleteMax.Of(tx)
-	last, ok := now(tx)
+	last, ok := currentSection(tx)
 	switch length := time.Duration(req.Seconds) * time.Second; {
 	case length%step != 0 || length > most:
 		return nil, entity.Errorf(entity.Invalid, "the time must be a multiple of %s and at most %s",
@@ -80,12 +80,12 @@ func setAutoDelete(tx *entity.Tx, req *pb.SetAutoDeleteRequest) (*pb.SetAutoDele
 	case last.Seconds == req.Seconds:
 		return &pb.SetAutoDeleteResponse{}, nil // Nothing changes, so there is no event.
 	case ok && tx.Head().Message < last.from:
-		keepings.Delete(tx, last.key()) // The section contains no messages.
-	case len(stretches.Of(tx)) >= maxStretches && req.Seconds != 0: // It can always be turned off.
+		retentionRows.Delete(tx, last.key()) // The section contains no messages.
+	case len(sections.Of(tx)) >= maxSections && req.Seconds != 0: // It can always be turned off.
 		return nil, entity.Errorf(entity.TooLarge, "the time was changed too often; try again when older messages have been deleted")
 	}
 	seq := tx.Emit(&pb.AutoDeleteChanged{Seconds: req.Seconds})
-	keepings.Put(tx, pb.KeepingKey{Seq: seq}, &pb.Keeping{Seconds: req.Seconds})
+	retentionRows.Put(tx, pb.KeepingKey{Seq: seq}, &pb.Keeping{Seconds: req.Seconds})
 	info := conversation.Info.Edit(tx)
 	info.AutoDeleteSeconds = req.Seconds
 	conversation.Info.Put(tx, info)
@@ -96,34 +96,34 @@ func autoDelete(v *entity.View, _ *pb.AutoDeleteRequest) (*pb.AutoDeleteResponse
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}
-	last, _ := now(v)
+	last, _ := currentSection(v)
 	return &pb.AutoDeleteResponse{Seconds: last.Seconds}, nil
 }
 
 // sent sets the timer when a message is sent that will expire, unless the timer is already
 // set.
 func sent(tx *entity.Tx, _ *pb.MessageSent) error {
-	last, ok := now(tx)
+	last, ok := currentSection(tx)
 	if !ok || last.Seconds == 0 || last.Timed {
 		return nil
 	}
-	wait(tx, last, tx.Now().UnixMilli())
+	scheduleExpiry(tx, last, tx.Now().UnixMilli())
 	return nil
 }
 
-// wait sets the timer for the first message of a section, which was sent at sentAt. A timer
+// scheduleExpiry sets the timer for the first message of a section, which was sent at sentAt. A timer
 // for an earlier message is kept. It serves all members, so its work counts against none.
-func wait(tx *entity.Tx, s stretch, sentAt int64) {
-	row := keepings.Edit(tx, s.key())
+func scheduleExpiry(tx *entity.Tx, s section, sentAt int64) {
+	row := retentionRows.Edit(tx, s.key())
 	row.Timed = true
-	keepings.Put(tx, s.key(), row)
+	retentionRows.Put(tx, s.key(), row)
 	tx.TellAtAnonymous(s.key().AppendTo(nil), time.UnixMilli(sentAt).Add(time.Duration(s.Seconds)*time.Second), &pb.ExpireRequest{})
 }
 
 // expire deletes the messages whose time has ended, and sets the timer for the next ones.
 func expire(tx *entity.Tx, _ *pb.ExpireRequest) (*pb.ExpireResponse, error) {
 	left := expirePage(tx.Policy())
-	all := stretches.Of(tx)
+	all := sections.Of(tx)
 	// The time for which messages before this section are kept; 0: without a limit.
 	before := uint32(0)
 	for i, s := range all {
@@ -133,14 +133,14 @@ func expire(tx *entity.Tx, _ *pb.ExpireRequest) (*pb.ExpireResponse, error) {
 			through = all[i+1].from - 1
 		}
 		if s.Seconds == 0 && before == 0 {
-			keepings.Delete(tx, s.key()) // The section before it has the same setting.
+			retentionRows.Delete(tx, s.key()) // The section before it has the same setting.
 			continue
 		}
 		if s.Seconds == 0 {
 			before = 0
 			continue
 		}
-		stays, more := expireStretch(tx, s, through, closed, &left)
+		stays, more := expireSection(tx, s, through, closed, &left)
 		if more {
 			break // The timer continues later.
 		}
@@ -151,10 +151,10 @@ func expire(tx *entity.Tx, _ *pb.ExpireRequest) (*pb.ExpireResponse, error) {
 	return &pb.ExpireResponse{}, nil
 }
 
-// expireStretch deletes the expired messages of one section, and sets its timer again if
+// expireSection deletes the expired messages of one section, and sets its timer again if
 // messages are left. It reports whether the section is kept, and whether there are more events
 // than this Step may check.
-func expireStretch(tx *entity.Tx, s stretch, through uint64, closed bool, left *int) (stays, more bool) {
+func expireSection(tx *entity.Tx, s section, through uint64, closed bool, left *int) (stays, more bool) {
 	limit := tx.Now().Add(-time.Duration(s.Seconds) * time.Second).UnixMilli()
 	gone, next := uint64(0), int64(0)
 	from := max(s.from, s.Expired) + 1
@@ -179,27 +179,27 @@ func expireStretch(tx *entity.Tx, s stretch, through uint64, closed bool, left *
 		conversation.Expire(tx, from, gone)
 		*left = max(0, *left-rangeEvents)
 	}
-	row := keepings.Edit(tx, s.key())
+	row := retentionRows.Edit(tx, s.key())
 	row.Expired, row.Timed = last, more || next != 0
 	switch {
 	case more: // The timer stays overdue, so a server that is starting waits for it. Other calls run in between.
-		keepings.Put(tx, s.key(), row)
-		wait(tx, stretch{s.from, row}, reached)
+		retentionRows.Put(tx, s.key(), row)
+		scheduleExpiry(tx, section{s.from, row}, reached)
 	case next != 0:
-		keepings.Put(tx, s.key(), row)
-		wait(tx, stretch{s.from, row}, next)
+		retentionRows.Put(tx, s.key(), row)
+		scheduleExpiry(tx, section{s.from, row}, next)
 	case closed:
-		keepings.Delete(tx, s.key())
+		retentionRows.Delete(tx, s.key())
 		return false, false
 	default:
-		keepings.Put(tx, s.key(), row)
+		retentionRows.Put(tx, s.key(), row)
 	}
 	return true, more
 }
 
 // check reports sections that contain expiring messages but have no timer.
 func check(v *entity.View, report func(sentence string)) {
-	all := stretches.Of(v)
+	all := sections.Of(v)
 	for i, s := range all {
 		through := v.Head().Seq
 		if i+1 < len(all) {

@@ -9,10 +9,10 @@ import (
 // What somebody schedules over weeks can be due in one moment, and no rate limit applies then. So
 // their entity counts it by the day on which it is due.
 
-var bookedDays = entity.TableBy[pb.BookedDayKey]()
+var dailyUsage = entity.TableBy[pb.BookedDayKey]()
 
-// requireBooking runs on the conversation. It counts a message towards its day, if that has room.
-func requireBooking(tx *entity.Tx, row *pb.ScheduledMessage) error {
+// chargeDailyQuota runs on the conversation. It counts a message towards its day, if that has room.
+func chargeDailyQuota(tx *entity.Tx, row *pb.ScheduledMessage) error {
 	due, kib := uint32(row.At/day.Milliseconds()), uint32(row.SizeVT()>>10+1)
 	so, err := entity.Ask[*pb.BookedResponse](tx, &pb.BookedRequest{Day: due})
 	if err != nil {
@@ -26,7 +26,7 @@ func requireBooking(tx *entity.Tx, row *pb.ScheduledMessage) error {
 }
 
 func booked(v *entity.View, req *pb.BookedRequest) (*pb.BookedResponse, error) {
-	row, _ := bookedDays.Get(v, pb.BookedDayKey{Day: uint64(req.Day)})
+	row, _ := dailyUsage.Get(v, pb.BookedDayKey{Day: uint64(req.Day)})
 	return &pb.BookedResponse{Kib: row.GetKib()}, nil
 }
 
@@ -35,9 +35,9 @@ func book(tx *entity.Tx, req *pb.BookRequest) (*pb.BookResponse, error) {
 		return nil, err
 	}
 	key := pb.BookedDayKey{Day: uint64(req.Day)}
-	row := bookedDays.Edit(tx, key)
+	row := dailyUsage.Edit(tx, key)
 	row.Kib += uint64(req.Kib)
 	row.EndsAt = (int64(req.Day) + 1) * day.Milliseconds()
-	bookedDays.Put(tx, key, row)
+	dailyUsage.Put(tx, key, row)
 	return &pb.BookResponse{}, nil
 }

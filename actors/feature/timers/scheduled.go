@@ -15,7 +15,7 @@ import (
 
 var (
 	waiting     = entity.TableBy[pb.ScheduledMessageKey]()
-	turns       = entity.TableBy[pb.ScheduledTurnKey]()
+	sendOrder   = entity.TableBy[pb.ScheduledTurnKey]()
 	waitingHead = entity.OneRow[pb.ScheduledHead]()
 )
 
@@ -35,7 +35,7 @@ func schedule(tx *entity.Tx, req *pb.ScheduleRequest) (*pb.ScheduleResponse, err
 	if most := maxScheduled.Of(tx); n >= most {
 		return nil, entity.Errorf(entity.TooLarge, "you can have at most %d scheduled messages in a conversation", most)
 	}
-	if err := requireBooking(tx, row); err != nil {
+	if err := chargeDailyQuota(tx, row); err != nil {
 		return nil, err
 	}
 	head := waitingHead.Edit(tx)
@@ -87,9 +87,9 @@ func put(tx *entity.Tx, me *pb.Member, id uint64, row *pb.ScheduledMessage) {
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: id}
 	old, replaces := waiting.Get(tx, key)
 	if replaces {
-		turns.Delete(tx, turnOf(key, old))
+		sendOrder.Delete(tx, sendOrderKey(key, old))
 	}
-	turns.Put(tx, turnOf(key, row), &pb.ScheduledTurn{})
+	sendOrder.Put(tx, sendOrderKey(key, row), &pb.ScheduledTurn{})
 	conversation.ReserveFiles(tx, filesOnlyIn(row, old), false)
 	conversation.ReserveFiles(tx, filesOnlyIn(old, row), true)
 	row.ChangedAt, row.ChangedBy, row.Refused = tx.Now().UnixMilli(), tx.Caller().Device, false
@@ -104,14 +104,14 @@ func filesOnlyIn(one, other *pb.ScheduledMessage) []string {
 	return slices.DeleteFunc(conversation.Files(one.GetContent()), func(ref string) bool { return slices.Contains(common, ref) })
 }
 
-func turnOf(key pb.ScheduledMessageKey, row *pb.ScheduledMessage) pb.ScheduledTurnKey {
+func sendOrderKey(key pb.ScheduledMessageKey, row *pb.ScheduledMessage) pb.ScheduledTurnKey {
 	return pb.ScheduledTurnKey{Member: key.Member, At: uint64(row.At), Id: key.Id}
 }
 
 // drop deletes a message with its timer, and lets its files go.
 func drop(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) {
 	waiting.Delete(tx, key)
-	turns.Delete(tx, turnOf(key, row))
+	sendOrder.Delete(tx, sendOrderKey(key, row))
 	tx.CancelTimer(key.AppendTo(nil), &pb.SendScheduledRequest{})
 	conversation.ReserveFiles(tx, conversation.Files(row.Content), true)
 }
@@ -129,7 +129,7 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 	}
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: req.Id}
 	if row, ok := waiting.Get(tx, key); !ok || row.Leaving {
-		return nil, noScheduled(req.Id)
+		return nil, errNotScheduled(req.Id)
 	}
 	row := waiting.Edit(tx, key)
 	replaced := row.Content
@@ -150,7 +150,7 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 		return nil, err
 	}
 	if !req.Now {
-		if err := requireBooking(tx, row); err != nil {
+		if err := chargeDailyQuota(tx, row); err != nil {
 			return nil, err
 		}
 	}
@@ -158,7 +158,7 @@ func changeScheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) (*pb.ChangeS
 	return &pb.ChangeScheduledResponse{}, nil
 }
 
-func noScheduled(id uint64) error {
+func errNotScheduled(id uint64) error {
 	return entity.Errorf(entity.NotFound, "message %d is not scheduled; it may have been sent already", id)
 }
 
@@ -171,7 +171,7 @@ func cancelScheduled(tx *entity.Tx, req *pb.CancelScheduledRequest) (*pb.CancelS
 	key := pb.ScheduledMessageKey{Member: me.Number, Id: req.Id}
 	row, ok := waiting.Get(tx, key)
 	if !ok || row.Leaving {
-		return nil, noScheduled(req.Id)
+		return nil, errNotScheduled(req.Id)
 	}
 	remove(tx, key, row)
 	return &pb.CancelScheduledResponse{}, nil
@@ -189,7 +189,7 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 		if row.Leaving {
 			continue
 		}
-		item := &pb.ScheduledItem{Id: key.Id, Content: row.Content, Reply: row.Reply, At: row.At, Stopped: stopped(row, author), Refused: row.Refused}
+		item := &pb.ScheduledItem{Id: key.Id, Content: row.Content, Reply: row.Reply, At: row.At, Stopped: predatesReclaim(row, author), Refused: row.Refused}
 		if bytes += entity.EncodedSize(item); bytes > entity.MaxPageBytes && len(resp.Messages) > 0 {
 			resp.More = true
 			break
@@ -199,9 +199,9 @@ func scheduled(v *entity.View, req *pb.ScheduledRequest) (*pb.ScheduledResponse,
 	return resp, nil
 }
 
-// stopped reports whether a message is from before its author took their account back, and so may be a thief's.
+// predatesReclaim reports whether a message is from before its author took their account back, and so may be a thief's.
 // So may one that another device has changed in the seconds after: its call was on its way.
-func stopped(row *pb.ScheduledMessage, author *pb.PersonStandingResponse) bool {
+func predatesReclaim(row *pb.ScheduledMessage, author *pb.PersonStandingResponse) bool {
 	const onItsWay = 10 * time.Second
 	after := time.Duration(row.ChangedAt-author.GetTakenBackAt()) * time.Millisecond
 	return author.GetTakenBackAt() != 0 && (after < 0 || after < onItsWay && row.ChangedBy != author.TakenBackBy)
@@ -217,7 +217,7 @@ func peerErased(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 		}
 		conversation.ReserveFiles(tx, files, true)
 		waiting.DeleteAll(tx, nil)
-		turns.DeleteAll(tx, nil)
+		sendOrder.DeleteAll(tx, nil)
 	}
 	return nil
 }
@@ -230,11 +230,11 @@ func dissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	return nil
 }
 
-// droppedAtOnce is the number of messages that one Step deletes.
-const droppedAtOnce = 100
+// dropBatch is the number of messages that one Step deletes.
+const dropBatch = 100
 
 func dropScheduled(tx *entity.Tx, req *pb.DropScheduledRequest) (*pb.DropScheduledResponse, error) {
-	left := droppedAtOnce
+	left := dropBatch
 	for key, row := range waiting.Scan(tx, nil) {
 		if left--; left < 0 {
 			tx.Continue(req)
@@ -272,31 +272,31 @@ func sendScheduled(tx *entity.Tx, req *pb.SendScheduledRequest) (*pb.SendSchedul
 		tx.TellAt(key.AppendTo(nil), tx.Now(), req)
 		key, row = first, earlier
 	}
-	if author.Suspended || stopped(row, author) {
+	if author.Suspended || predatesReclaim(row, author) {
 		remove(tx, key, row)
 	} else {
-		leave(tx, key)
+		dispatch(tx, key)
 	}
 	return &pb.SendScheduledResponse{}, nil
 }
 
-// refusedLife is how long a message stays that could not be sent. A week: its author may be on holiday.
-const refusedLife = 7 * 24 * time.Hour
+// refusedTTL is how long a message stays that could not be sent. A week: its author may be on holiday.
+const refusedTTL = 7 * 24 * time.Hour
 
 // due returns when a message is sent or, if it was refused, deleted.
 func due(row *pb.ScheduledMessage) time.Time {
 	if row.Refused {
-		return time.UnixMilli(row.At).Add(refusedLife)
+		return time.UnixMilli(row.At).Add(refusedTTL)
 	}
 	return time.UnixMilli(row.At)
 }
 
-// leave has a message sent, and then settled. No other tell of this conversation to itself comes between the two.
-func leave(tx *entity.Tx, key pb.ScheduledMessageKey) {
+// dispatch has a message sent, and then settled. No other tell of this conversation to itself comes between the two.
+func dispatch(tx *entity.Tx, key pb.ScheduledMessageKey) {
 	row := waiting.Edit(tx, key)
 	row.Leaving = true
 	waiting.Put(tx, key, row)
-	turns.Delete(tx, turnOf(key, row))
+	sendOrder.Delete(tx, sendOrderKey(key, row))
 	send := &pb.SendRequest{ConversationId: tx.Self().ID, Content: row.Content}
 	if _, _, err := conversation.ReplyTarget(tx, row.Reply); err == nil {
 		send.Reply = row.Reply
@@ -308,12 +308,12 @@ func leave(tx *entity.Tx, key pb.ScheduledMessageKey) {
 // sending notes that a scheduled message was sent. A refusal takes that back, like all else.
 func sending(tx *entity.Tx, _ *pb.SendRequest) error {
 	if tx.IsTell() {
-		noteSent(tx, true)
+		markSent(tx, true)
 	}
 	return nil
 }
 
-func noteSent(tx *entity.Tx, sent bool) (before bool) {
+func markSent(tx *entity.Tx, sent bool) (before bool) {
 	head := waitingHead.Edit(tx)
 	before, head.Sent = head.Sent, sent
 	waitingHead.Put(tx, head)
@@ -321,7 +321,7 @@ func noteSent(tx *entity.Tx, sent bool) (before bool) {
 }
 
 func settleScheduled(tx *entity.Tx, req *pb.SettleScheduledRequest) (*pb.SettleScheduledResponse, error) {
-	key, sent := pb.ScheduledMessageKey{Member: req.Member, Id: req.Id}, noteSent(tx, false)
+	key, sent := pb.ScheduledMessageKey{Member: req.Member, Id: req.Id}, markSent(tx, false)
 	switch row := waiting.Edit(tx, key); {
 	case !row.Leaving: // An erasure has deleted it.
 	case sent, !conversation.Numbers.Has(tx, pb.MemberNumberKey{Member: req.Member}): // No timer may name somebody who is being erased.
@@ -337,7 +337,7 @@ func settleScheduled(tx *entity.Tx, req *pb.SettleScheduledRequest) (*pb.SettleS
 
 // firstDue returns the earliest message of the author of one that is due. Of two for the same time, it is the one that was scheduled first.
 func firstDue(tx *entity.Tx, key pb.ScheduledMessageKey, row *pb.ScheduledMessage) (pb.ScheduledMessageKey, *pb.ScheduledMessage) {
-	for turn := range turns.Scan(tx, pb.ScheduledTurnByMember(key.Member)) {
+	for turn := range sendOrder.Scan(tx, pb.ScheduledTurnByMember(key.Member)) {
 		first := pb.ScheduledMessageKey{Member: key.Member, Id: turn.Id}
 		if earlier, ok := waiting.Get(tx, first); ok && earlier.At <= row.At {
 			return first, earlier

@@ -24,8 +24,8 @@ const (
 	maxForOperator, maxForOperatorOfOne = 100, 20
 	// maxStatements bounds the reports that a case keeps. Further ones are only counted, except the first that is grave.
 	maxStatements = 10
-	// casesAtOnce is a page of cases.
-	casesAtOnce = 20
+	// casesBatch is a page of cases.
+	casesBatch = 20
 )
 
 var (
@@ -34,10 +34,10 @@ var (
 	statements = entity.TableBy[pb.CaseReportKey]()
 )
 
-// A load counts the open cases that the moderators have, or the operator: all, and those about one person.
-type load struct{ all, theirs int }
+// A caseLoad counts the open cases that the moderators have, or the operator: all, and those about one person.
+type caseLoad struct{ all, theirs int }
 
-func loadsOf(v entity.Viewer, accused string) (moderators, operator load) {
+func loadsOf(v entity.Viewer, accused string) (moderators, operator caseLoad) {
 	for _, c := range cases.Scan(v, nil) {
 		moderators.count(!c.OnlyOperator, c.Accused == accused)
 		operator.count(c.ForOperator, c.Accused == accused)
@@ -45,7 +45,7 @@ func loadsOf(v entity.Viewer, accused string) (moderators, operator load) {
 	return moderators, operator
 }
 
-func (l *load) count(has, theirs bool) {
+func (l *caseLoad) count(has, theirs bool) {
 	if !has {
 		return
 	}
@@ -54,10 +54,10 @@ func (l *load) count(has, theirs bool) {
 	}
 }
 
-func (l load) within(all, theirs int) bool { return l.all < all && l.theirs < theirs }
+func (l caseLoad) within(all, theirs int) bool { return l.all < all && l.theirs < theirs }
 
-// takes reports whether the operator has room for a case. Half of it is for grave ones, or an owner could fill it with trifles.
-func (l load) takes(c *pb.ReportCase) bool {
+// hasCapacity reports whether the operator has room for a case. Half of it is for grave ones, or an owner could fill it with trifles.
+func (l caseLoad) hasCapacity(c *pb.ReportCase) bool {
 	if c.Grave {
 		return l.within(maxForOperator, maxForOperatorOfOne)
 	}
@@ -82,27 +82,27 @@ func caseAbout(v entity.Viewer, found *pb.QuoteReportedResponse) (uint64, *pb.Re
 	return 0, nil
 }
 
-// file adds the caller's report to the case about its object, which it opens if there is none.
+// fileReport adds the caller's report to the case about its object, which it opens if there is none.
 // Only that of a member gives notices: a visitor may be blocked, and if only theirs were missing, that would say who has reported.
-func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) error {
+func fileReport(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) error {
 	id, was := caseAbout(tx, found)
 	about := cmp.Or(was, found.About).CloneVT()
-	about.Grave = about.Grave || isGrave(said.Reason)
+	about.Grave = about.Grave || isSevere(said.Reason)
 	var onDuty []*pb.Member
-	if !beyondModerators(tx, about) {
+	if !needsOperator(tx, about) {
 		onDuty = conversation.ModeratorsToNotify(tx, pb.Right_DELETE_MESSAGES, about.Accused)
 	}
 	moderators, operator := loadsOf(tx, about.Accused)
 	needsOperator := len(onDuty) == 0 || about.Grave || about.Accused == conversation.Owner(tx) // An owner chooses the moderators.
-	about.ForOperator = about.ForOperator || needsOperator && operator.takes(about)
+	about.ForOperator = about.ForOperator || needsOperator && operator.hasCapacity(about)
 	switch {
-	case isGrave(said.Reason) && !about.ForOperator: // Moderators could dismiss it, and it could not be repeated.
+	case isSevere(said.Reason) && !about.ForOperator: // Moderators could dismiss it, and it could not be repeated.
 		return errOperatorFull()
 	case was != nil:
 	case len(onDuty) > 0 && moderators.within(maxCases, maxCasesOfOne):
-		id = open(tx, about, found.Content)
+		id = openCase(tx, about, found.Content)
 	case about.ForOperator:
-		id, about.OnlyOperator = open(tx, about, found.Content), true
+		id, about.OnlyOperator = openCase(tx, about, found.Content), true
 	case needsOperator:
 		return errOperatorFull()
 	case moderators.theirs >= maxCasesOfOne:
@@ -127,13 +127,13 @@ func file(tx *entity.Tx, found *pb.QuoteReportedResponse, said *pb.CaseReport) e
 	}
 	cases.Put(tx, pb.ReportCaseKey{Id: id}, about)
 	if about.ForOperator && (graver || !was.GetForOperator()) {
-		refer(tx, id, about, false)
+		syncOperatorQueue(tx, id, about, false)
 	}
 	tellModerators(tx, about)
 	return nil
 }
 
-func open(tx *entity.Tx, about *pb.ReportCase, content *pb.Content) (id uint64) {
+func openCase(tx *entity.Tx, about *pb.ReportCase, content *pb.Content) (id uint64) {
 	about.At = tx.Now().UnixMilli()
 	last := counts.Edit(tx)
 	last.CaseId = max(last.CaseId+1, uint64(max(0, about.At)))
@@ -143,7 +143,7 @@ func open(tx *entity.Tx, about *pb.ReportCase, content *pb.Content) (id uint64) 
 		copies.Put(tx, key, &pb.CaseCopy{Content: content})
 	}
 	conversation.ReserveFiles(tx, about.Refs, false)
-	tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(reportLife.Of(tx)), &pb.ReportLapsesRequest{CaseId: key.Id})
+	tx.TellAtAnonymous(key.AppendTo(nil), tx.Now().Add(reportTTL.Of(tx)), &pb.ReportLapsesRequest{CaseId: key.Id})
 	return key.Id
 }
 
@@ -152,7 +152,7 @@ func tellModerators(tx *entity.Tx, about *pb.ReportCase) {
 		return
 	}
 	var they []uint64
-	for _, m := range judges(tx, about.Accused) {
+	for _, m := range caseModerators(tx, about.Accused) {
 		they = append(they, tx.Person(m.UserId).Number)
 	}
 	if len(they) > 0 {
@@ -160,8 +160,8 @@ func tellModerators(tx *entity.Tx, about *pb.ReportCase) {
 	}
 }
 
-// judges returns all moderators who get a case about somebody.
-func judges(v entity.Viewer, accused string) (they []*pb.Member) {
+// caseModerators returns all moderators who get a case about somebody.
+func caseModerators(v entity.Viewer, accused string) (they []*pb.Member) {
 	for m := range conversation.Moderators(v) {
 		if m.UserId != accused && conversation.Can(v, m, pb.Right_DELETE_MESSAGES) {
 			they = append(they, m)
@@ -170,8 +170,8 @@ func judges(v entity.Viewer, accused string) (they []*pb.Member) {
 	return they
 }
 
-// mayJudge reports whether a case is for the caller, who is a moderator.
-func mayJudge(v entity.Viewer, c *pb.ReportCase) bool {
+// mayDecide reports whether a case is for the caller, who is a moderator.
+func mayDecide(v entity.Viewer, c *pb.ReportCase) bool {
 	return v.Caller().IsTenant() || !c.OnlyOperator && c.Accused != v.Caller().User
 }
 
@@ -179,14 +179,14 @@ func listCases(v *entity.View, req *pb.ListReportsRequest) (*pb.ListReportsRespo
 	if err := requireModerator(v); err != nil {
 		return nil, err
 	}
-	after, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, casesAtOnce), casesAtOnce))
+	after, limit, err := entity.ParsePage(v, req.Cursor, min(cmp.Or(req.Limit, casesBatch), casesBatch))
 	if err != nil {
 		return nil, err
 	}
 	resp, texts := &pb.ListReportsResponse{}, readsTexts(v)
 	var later []*pb.ReportCaseItem
 	for key, c := range cases.Scan(v, nil) {
-		if !mayJudge(v, c) {
+		if !mayDecide(v, c) {
 			continue
 		}
 		if resp.Open++; key.Id > after && key.Id == cmp.Or(req.CaseId, key.Id) {
@@ -240,9 +240,9 @@ func inCase(v *entity.View, ref string) bool {
 	if requireModerator(v) != nil {
 		return false
 	}
-	lent := lentAs(v, ref)
+	lent := forwardedFileHash(v, ref)
 	for key, c := range cases.Scan(v, nil) {
-		if mayJudge(v, c) && (slices.Contains(c.Refs, ref) || slices.Contains(c.Lent, lent) && evidence(v, key.Id, c) != nil) {
+		if mayDecide(v, c) && (slices.Contains(c.Refs, ref) || slices.Contains(c.Lent, lent) && evidence(v, key.Id, c) != nil) {
 			return true
 		}
 	}
@@ -254,7 +254,7 @@ func decide(tx *entity.Tx, req *pb.DecideReportRequest) (*pb.DecideReportRespons
 		return nil, err
 	}
 	c, ok := cases.Get(tx, pb.ReportCaseKey{Id: req.CaseId})
-	if !ok || !mayJudge(tx, c) {
+	if !ok || !mayDecide(tx, c) {
 		return nil, entity.Errorf(entity.NotFound, "there is no such case; another moderator may have decided it")
 	}
 	if req.Remove && !c.Removed {
@@ -265,7 +265,7 @@ func decide(tx *entity.Tx, req *pb.DecideReportRequest) (*pb.DecideReportRespons
 	tellModerators(tx, c)
 	if !req.Escalate && (!c.ForOperator || tx.Caller().IsTenant()) {
 		closeCase(tx, req.CaseId, c)
-	} else if err := leaveToOperator(tx, req, c.CloneVT()); err != nil {
+	} else if err := escalate(tx, req, c.CloneVT()); err != nil {
 		return nil, err
 	}
 	if !c.OnlyOperator {
@@ -288,12 +288,12 @@ func withdrawNotices(tx *entity.Tx, accused string) {
 	}
 }
 
-func leaveToOperator(tx *entity.Tx, req *pb.DecideReportRequest, c *pb.ReportCase) error {
+func escalate(tx *entity.Tx, req *pb.DecideReportRequest, c *pb.ReportCase) error {
 	if !c.ForOperator {
-		if _, operator := loadsOf(tx, c.Accused); !operator.takes(c) {
+		if _, operator := loadsOf(tx, c.Accused); !operator.hasCapacity(c) {
 			return errOperatorFull()
 		}
-		refer(tx, req.CaseId, c, false)
+		syncOperatorQueue(tx, req.CaseId, c, false)
 	}
 	c.ForOperator, c.OnlyOperator, c.Removed = true, true, c.Removed || req.Remove
 	cases.Put(tx, pb.ReportCaseKey{Id: req.CaseId}, c)
@@ -374,7 +374,7 @@ func closeCase(tx *entity.Tx, id uint64, c *pb.ReportCase) {
 	conversation.ReserveFiles(tx, c.Refs, true)
 	tx.CancelTimer(key.AppendTo(nil), &pb.ReportLapsesRequest{})
 	if c.ForOperator {
-		refer(tx, id, c, true)
+		syncOperatorQueue(tx, id, c, true)
 	}
 }
 
@@ -403,7 +403,7 @@ func lapse(tx *entity.Tx, req *pb.ReportLapsesRequest) (*pb.ReportLapsesResponse
 				continue
 			}
 			closeCase(tx, key.Id, c)
-			if closed++; closed == casesAtOnce {
+			if closed++; closed == casesBatch {
 				tx.Continue(req)
 				break
 			}
@@ -411,7 +411,7 @@ func lapse(tx *entity.Tx, req *pb.ReportLapsesRequest) (*pb.ReportLapsesResponse
 	}
 	key := pb.ReportCaseKey{Id: req.CaseId}
 	if c, ok := cases.Get(tx, key); ok {
-		if end := tx.CorrectedTime(c.At).Add(reportLife.Of(tx)); end.After(tx.Now()) && c.At <= tx.Now().UnixMilli() { // The timer has run early.
+		if end := tx.CorrectedTime(c.At).Add(reportTTL.Of(tx)); end.After(tx.Now()) && c.At <= tx.Now().UnixMilli() { // The timer has run early.
 			tx.TellAtAnonymous(key.AppendTo(nil), end, req)
 		} else {
 			closeCase(tx, key.Id, c)

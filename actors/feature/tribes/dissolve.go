@@ -44,8 +44,8 @@ func restore(tx *entity.Tx, _ *pb.RestoreTribeRequest) (*pb.RestoreTribeResponse
 	return &pb.RestoreTribeResponse{}, nil
 }
 
-// toldOfEndAtOnce is the number of members whom one Step tells.
-const toldOfEndAtOnce = 50
+// endNoticeBatch is the number of members whom one Step tells.
+const endNoticeBatch = 50
 
 // tellOfEndAfter uses a timer, because it replaces the last one: however often the owner changes their mind, there is one walk.
 func tellOfEndAfter(tx *entity.Tx, user uint64) {
@@ -54,7 +54,7 @@ func tellOfEndAfter(tx *entity.Tx, user uint64) {
 
 // tellOfEnd gives members a notice that the tribe is in its last days, or withdraws it. Who does not look in would lose their posts without a word.
 func tellOfEnd(tx *entity.Tx, req *pb.TellOfTribeEndRequest) (*pb.TellOfTribeEndResponse, error) {
-	info, left := conversation.Of(tx), toldOfEndAtOnce
+	info, left := conversation.Of(tx), endNoticeBatch
 	if !isTribe(tx) || info.DissolvedAt != 0 {
 		return &pb.TellOfTribeEndResponse{}, nil
 	}

@@ -15,13 +15,13 @@ const (
 	maxGroups = 50
 	// maxGroupsOfOne bounds those that were created by one member who is no moderator, so that there is room for others.
 	maxGroupsOfOne = 5
-	// reviewedAtOnce is the number of members that one Step looks at.
-	reviewedAtOnce = 100
+	// reviewBatch is the number of members that one Step looks at.
+	reviewBatch = 100
 )
 
 var (
-	groups = entity.TableBy[pb.TribeGroupKey]()
-	shuts  = entity.OneRow[pb.TribeShuts]()
+	groups      = entity.TableBy[pb.TribeGroupKey]()
+	leaveCounts = entity.OneRow[pb.TribeShuts]()
 )
 
 // createGroup runs on the new group.
@@ -62,7 +62,7 @@ func standing(v *entity.View, req *pb.TribeStandingRequest) (*pb.TribeStandingRe
 
 func admits(v *entity.View, req *pb.TribeAdmitsRequest) (*pb.TribeAdmitsResponse, error) {
 	if req.Founding {
-		return &pb.TribeAdmitsResponse{}, mayFound(v)
+		return &pb.TribeAdmitsResponse{}, mayCreateGroup(v)
 	}
 	resp := &pb.TribeAdmitsResponse{Frozen: conversation.Of(v).GetFrozen()}
 	for _, id := range req.UserIds {
@@ -73,8 +73,8 @@ func admits(v *entity.View, req *pb.TribeAdmitsRequest) (*pb.TribeAdmitsResponse
 	return resp, nil
 }
 
-// mayFound returns an error if the caller cannot have another group in this tribe.
-func mayFound(v entity.Viewer) error {
+// mayCreateGroup returns an error if the caller cannot have another group in this tribe.
+func mayCreateGroup(v entity.Viewer) error {
 	_, me, err := require(v)
 	if err != nil {
 		return err
@@ -97,8 +97,8 @@ func mayFound(v entity.Viewer) error {
 	return nil
 }
 
-// requireInsiders runs on a group. It returns an error unless its tribe lets all these people in.
-func requireInsiders(tx *entity.Tx, users []string) error {
+// requireTribeMembers runs on a group. It returns an error unless its tribe lets all these people in.
+func requireTribeMembers(tx *entity.Tx, users []string) error {
 	said, err := askTribe(tx, users)
 	switch {
 	case err != nil:
@@ -116,7 +116,7 @@ func requireInsiders(tx *entity.Tx, users []string) error {
 // askTribe asks who is no member of the tribe. A ban can come between the question and this Step. Then the
 // question is another one, too.
 func askTribe(tx *entity.Tx, users []string) (*pb.TribeAdmitsResponse, error) {
-	since, _ := shuts.Get(tx)
+	since, _ := leaveCounts.Get(tx)
 	return entity.Ask[*pb.TribeAdmitsResponse](tx, &pb.TribeAdmitsRequest{ConversationId: conversation.Of(tx).Under, UserIds: users, Shuts: since.GetCount()})
 }
 
@@ -131,7 +131,7 @@ func inviting(tx *entity.Tx, req *pb.InviteRequest) error {
 			return nil
 		}
 	}
-	return requireInsiders(tx, append([]string{tx.Caller().User}, req.UserIds...))
+	return requireTribeMembers(tx, append([]string{tx.Caller().User}, req.UserIds...))
 }
 
 // inTribe reports whether this is a group of a tribe.
@@ -141,16 +141,16 @@ func inTribe(v entity.Viewer) bool {
 }
 
 func takingOut(tx *entity.Tx, _ *pb.TakeOutRequest) error {
-	shut(tx)
+	invalidateAdmissions(tx)
 	return nil
 }
 
-// shut makes the answers of the tribe useless that are on their way to this group.
-func shut(tx *entity.Tx) {
+// invalidateAdmissions makes the answers of the tribe useless that are on their way to this group.
+func invalidateAdmissions(tx *entity.Tx) {
 	if inTribe(tx) {
-		row := shuts.Edit(tx)
+		row := leaveCounts.Edit(tx)
 		row.Count++
-		shuts.Put(tx, row)
+		leaveCounts.Put(tx, row)
 	}
 }
 
@@ -161,7 +161,7 @@ func adopt(tx *entity.Tx, req *pb.AdoptTribeGroupRequest) (*pb.AdoptTribeGroupRe
 		groups.Delete(tx, key)
 		tx.Signal(&pb.TribeGroupsChanged{})
 	case req.Ended:
-	case mayFound(tx) != nil:
+	case mayCreateGroup(tx) != nil:
 		tell(tx, req.GroupId, &pb.DisbandRequest{})
 	default:
 		me, _ := conversation.Member(tx, tx.Caller().User)
@@ -173,7 +173,7 @@ func adopt(tx *entity.Tx, req *pb.AdoptTribeGroupRequest) (*pb.AdoptTribeGroupRe
 }
 
 func review(tx *entity.Tx, req *pb.ReviewTribeGroupRequest) (*pb.ReviewTribeGroupResponse, error) {
-	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewedAtOnce)
+	after, limit, err := entity.ParsePage(tx, req.Cursor, reviewBatch)
 	if err != nil || !inTribe(tx) {
 		return &pb.ReviewTribeGroupResponse{}, err
 	}
@@ -182,7 +182,7 @@ func review(tx *entity.Tx, req *pb.ReviewTribeGroupRequest) (*pb.ReviewTribeGrou
 	for _, id := range said.GetOutsiders() {
 		tx.Continue(&pb.TakeOutRequest{User: tx.Person(id).Number})
 	}
-	if shut(tx); cursor != "" {
+	if invalidateAdmissions(tx); cursor != "" {
 		tx.Continue(&pb.ReviewTribeGroupRequest{Cursor: cursor})
 	}
 	return &pb.ReviewTribeGroupResponse{}, err
@@ -238,7 +238,7 @@ func detach(tx *entity.Tx, _ *pb.DetachTribeGroupRequest) (*pb.DetachTribeGroupR
 	if info := conversation.Info.Edit(tx); inTribe(tx) && info.DissolvedAt == 0 {
 		info.Under, info.JoinRule = 0, pb.JoinRule_INVITED
 		conversation.Info.Put(tx, info)
-		shuts.Delete(tx)
+		leaveCounts.Delete(tx)
 		tx.EmitAnonymous(&pb.GroupDetached{})
 	}
 	return &pb.DetachTribeGroupResponse{}, nil

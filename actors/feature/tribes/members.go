@@ -23,7 +23,7 @@ var (
 		About: "bounds the tribes that one person can found or be given; more can be inherited. 10: each holds a name that nobody else can take."})
 	maxJoined = entity.NewInt("max_tribes_joined", 100, entity.Setting[int]{Unit: "tribes", Min: 1, Max: 1000,
 		About: "bounds the tribes that one person is in. 100, as in Discord."})
-	recordLife = entity.NewDuration("tribe_record_life", 180*day, entity.Setting[time.Duration]{Min: day, Max: 3660 * day,
+	recordTTL = entity.NewDuration("tribe_record_life", 180*day, entity.Setting[time.Duration]{Min: day, Max: 3660 * day,
 		About: "is how long a tribe remembers when and how somebody has joined and left, after they have left. 180 d: moderators recognise who comes back."})
 )
 
@@ -32,10 +32,10 @@ var (
 	recordPlaces = entity.TableBy[pb.TribeRecordPlaceKey]()
 )
 
-// entered runs when people come into a tribe or one of its groups, by whichever door.
-func entered(tx *entity.Tx, users []string, by uint32) error {
+// onJoin runs when people come into a tribe or one of its groups, by whichever door.
+func onJoin(tx *entity.Tx, users []string, by uint32) error {
 	if !isTribe(tx) {
-		return requireInsiders(tx, users)
+		return requireTribeMembers(tx, users)
 	}
 	if conversation.Of(tx).Frozen {
 		return errFrozen()
@@ -49,7 +49,7 @@ func entered(tx *entity.Tx, users []string, by uint32) error {
 			}
 		}
 		tx.CancelTimer(recordsTimer(m.Number), &pb.TribeRecordsEndRequest{})
-		record(tx, m.Number, &pb.TribeRecord{What: arrival(m.How), By: by})
+		record(tx, m.Number, &pb.TribeRecord{What: joinRecordKind(m.How), By: by})
 		tx.Tell(entity.User(tx.Self().Tenant, id), &pb.BelongsToTribeRequest{ConversationId: tx.Self().ID, Owner: founds, Fresh: true})
 	}
 	return nil
@@ -68,7 +68,7 @@ func requireRoom(tx *entity.Tx, id string, founds bool) error {
 	return nil
 }
 
-func arrival(how pb.Admission_How) pb.TribeRecord_What {
+func joinRecordKind(how pb.Admission_How) pb.TribeRecord_What {
 	return [...]pb.TribeRecord_What{
 		pb.Admission_HOW_UNSPECIFIED: pb.TribeRecord_FOUNDED,
 		pb.Admission_ADDED:           pb.TribeRecord_ADDED,
@@ -80,20 +80,20 @@ func arrival(how pb.Admission_How) pb.TribeRecord_What {
 }
 
 func memberLeft(tx *entity.Tx, e *pb.MemberLeft) error {
-	leaving(tx, e.UserId, &pb.TribeRecord{What: pb.TribeRecord_LEFT})
+	recordExit(tx, e.UserId, &pb.TribeRecord{What: pb.TribeRecord_LEFT})
 	return nil
 }
 
 func memberRemoved(tx *entity.Tx, e *pb.MemberRemoved) error {
 	if isTribe(tx) {
 		by, _ := conversation.Member(tx, tx.Caller().User)
-		leaving(tx, e.UserId, &pb.TribeRecord{What: pb.TribeRecord_REMOVED, By: by.GetNumber()})
+		recordExit(tx, e.UserId, &pb.TribeRecord{What: pb.TribeRecord_REMOVED, By: by.GetNumber()})
 	}
 	return nil
 }
 
-// leaving runs while the person still counts as a member. A tribe, or a group of one, ends with its last member.
-func leaving(tx *entity.Tx, id string, row *pb.TribeRecord) {
+// recordExit runs while the person still counts as a member. A tribe, or a group of one, ends with its last member.
+func recordExit(tx *entity.Tx, id string, row *pb.TribeRecord) {
 	if info := conversation.Of(tx); info.Members == 1 && (isTribe(tx) || info.Under != 0) {
 		tx.Continue(&pb.DisbandRequest{})
 	}
@@ -102,8 +102,8 @@ func leaving(tx *entity.Tx, id string, row *pb.TribeRecord) {
 	}
 	m, _ := conversation.Member(tx, id)
 	record(tx, m.Number, row)
-	tx.TellAtAnonymous(recordsTimer(m.Number), tx.Now().Add(recordLife.Of(tx)), &pb.TribeRecordsEndRequest{Member: m.Number})
-	takeOutOfGroups(tx, id, row.What == pb.TribeRecord_REMOVED)
+	tx.TellAtAnonymous(recordsTimer(m.Number), tx.Now().Add(recordTTL.Of(tx)), &pb.TribeRecordsEndRequest{Member: m.Number})
+	removeFromGroups(tx, id, row.What == pb.TribeRecord_REMOVED)
 }
 
 // banning reaches the groups of somebody who has left before their ban, which then has no event, and deletes their messages there
@@ -114,7 +114,7 @@ func banning(tx *entity.Tx, req *pb.RemoveRequest) error {
 		return nil
 	}
 	if !here && !m.Expelled {
-		takeOutOfGroups(tx, req.UserId, true)
+		removeFromGroups(tx, req.UserId, true)
 	}
 	if req.DeleteMessages {
 		for key := range groups.Scan(tx, nil) {
@@ -124,7 +124,7 @@ func banning(tx *entity.Tx, req *pb.RemoveRequest) error {
 	return nil
 }
 
-func takeOutOfGroups(tx *entity.Tx, id string, expelled bool) {
+func removeFromGroups(tx *entity.Tx, id string, expelled bool) {
 	for key := range groups.Scan(tx, nil) {
 		tell(tx, key.Conversation, &pb.TakeOutRequest{User: tx.Person(id).Number, Expelled: expelled})
 	}
@@ -159,7 +159,7 @@ func recordsEnd(tx *entity.Tx, req *pb.TribeRecordsEndRequest) (*pb.TribeRecords
 	for _, row := range recordRows.Scan(tx, pb.TribeRecordByMember(req.Member)) {
 		last = row.At
 	}
-	if wait := time.UnixMilli(last).Add(recordLife.Of(tx)).Sub(tx.Now()); wait > 0 && wait <= recordLife.Of(tx) { // The timer has run early.
+	if wait := time.UnixMilli(last).Add(recordTTL.Of(tx)).Sub(tx.Now()); wait > 0 && wait <= recordTTL.Of(tx) { // The timer has run early.
 		tx.TellAtAnonymous(recordsTimer(req.Member), tx.Now().Add(wait), req)
 	} else {
 		dropRecords(tx, req.Member, 0)
@@ -286,10 +286,10 @@ func list(v *entity.View, req *pb.ListTribesRequest) (*pb.ListTribesResponse, er
 }
 
 func room(v *entity.View, _ *pb.RoomForTribeRequest) (*pb.RoomForTribeResponse, error) {
-	return roomOf(v), nil
+	return capacityOf(v), nil
 }
 
-func roomOf(v entity.Viewer) *pb.RoomForTribeResponse {
+func capacityOf(v entity.Viewer) *pb.RoomForTribeResponse {
 	joined, owned := 0, 0
 	for _, row := range user.Tribes.Scan(v, nil) {
 		if joined++; row.Owner {
@@ -303,7 +303,7 @@ func roomOf(v entity.Viewer) *pb.RoomForTribeResponse {
 func belongs(tx *entity.Tx, req *pb.BelongsToTribeRequest) (*pb.BelongsToTribeResponse, error) {
 	key := pb.OwnTribeKey{Conversation: req.ConversationId}
 	d, known := user.Dialogs.Get(tx, pb.DialogKey(key))
-	switch has := roomOf(tx); {
+	switch has := capacityOf(tx); {
 	case !known || d.Left || !req.Fresh && !user.Tribes.Has(tx, key):
 	case req.Fresh && (!has.ToJoin || req.Owner && !has.ToOwn):
 		tell(tx, req.ConversationId, &pb.TakeOutRequest{User: tx.Self().ID})

@@ -65,7 +65,7 @@ func skeleton(name string) string {
 	name = strings.ToUpper(confusables.Skeleton(strings.ToUpper(latinize(strings.Map(text.Simplify, name)))))
 	spelled, last := strings.ContainsFunc(name, isLetterOrDigit), rune(0)
 	name = strings.Map(func(r rune) rune {
-		if !isLetterOrDigit(r) && !isVowelOf(last, r) && r != '+' && (spelled || !isPicture(r)) { // C++ is not C.
+		if !isLetterOrDigit(r) && !isVowelOf(last, r) && r != '+' && (spelled || !isPictograph(r)) { // C++ is not C.
 			return -1
 		}
 		last = r
@@ -92,7 +92,7 @@ func isVowelOf(before, r rune) bool {
 	return unicode.IsMark(r) && r >= '\u0900' && r>>8 == before>>8 && r != before
 }
 
-func isPicture(r rune) bool {
+func isPictograph(r rune) bool {
 	const blank = "\u2800\ufffc\U0001d159"
 	return unicode.In(r, unicode.So, unicode.Sm, unicode.Sc) && !strings.ContainsRune(blank, r)
 }

@@ -2,7 +2,7 @@ package tribes
 
 import "testing"
 
-func TestNamesThatLookAlikeHaveOneSkeleton(t *testing.T) {
+func TestSkeleton_MatchesConfusableNames(t *testing.T) {
 	seen := map[string]string{}
 	for _, alike := range [][]string{
 		{"Paddlers", "PADDLERS", "p a d d l e r s", "Padd1ers", "PaddIers", "\u0420\u0430ddl\u0435rs", "Padd\u200blers\u2800", "Pàddlers.", "Ｐａｄｄｌｅｒｓ", "𝐏𝐚𝐝𝐝𝐥𝐞𝐫𝐬"},

@@ -15,18 +15,18 @@ var (
 	waitingCounts = entity.OneRow[pb.OperatorCases]()
 )
 
-// isGrave reports whether a reason is more than a tribe should decide alone.
-func isGrave(reason pb.CaseReport_Reason) bool {
+// isSevere reports whether a reason is more than a tribe should decide alone.
+func isSevere(reason pb.CaseReport_Reason) bool {
 	return reason == pb.CaseReport_CHILD_SAFETY || reason == pb.CaseReport_ILLEGAL
 }
 
-// beyondModerators reports whether only the operator can judge a case, whoever has which role.
-func beyondModerators(v entity.Viewer, c *pb.ReportCase) bool {
+// needsOperator reports whether only the operator can judge a case, whoever has which role.
+func needsOperator(v entity.Viewer, c *pb.ReportCase) bool {
 	return !isTribe(v) || c.Kind == pb.ReportCase_TRIBE
 }
 
-// refer brings the operator's list up to date with a case.
-func refer(tx *entity.Tx, id uint64, c *pb.ReportCase, closed bool) {
+// syncOperatorQueue brings the operator's list up to date with a case.
+func syncOperatorQueue(tx *entity.Tx, id uint64, c *pb.ReportCase, closed bool) {
 	tx.Tell(entity.TenantRef(tx.Self().Tenant), &pb.FileReportRequest{
 		Row: &pb.OperatorCase{ConversationId: tx.Self().ID, CaseId: id, Kind: c.Kind, At: c.At, Grave: c.Grave}, Closed: closed,
 	})
@@ -34,8 +34,8 @@ func refer(tx *entity.Tx, id uint64, c *pb.ReportCase, closed bool) {
 
 // The rest runs on the tenant.
 
-// Waiting returns how many cases wait for the operator. v is a view of entity.TenantRef.
-func Waiting(v entity.Viewer) *pb.OperatorCases { return waitingCounts.Edit(v) }
+// PendingOperatorCases returns how many cases wait for the operator. v is a view of entity.TenantRef.
+func PendingOperatorCases(v entity.Viewer) *pb.OperatorCases { return waitingCounts.Edit(v) }
 
 func fileForOperator(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportResponse, error) {
 	row, all := req.Row, waitingCounts.Edit(tx)
@@ -61,7 +61,7 @@ func listWaiting(v *entity.View, req *pb.WaitingReportsRequest) (*pb.WaitingRepo
 	if !ok || after[0] > 1 {
 		return nil, entity.InvalidCursor()
 	}
-	resp, last := &pb.WaitingReportsResponse{All: Waiting(v)}, pb.OperatorCaseKey{Rank: uint32(after[0]), Id: after[1], Conversation: after[2]}
+	resp, last := &pb.WaitingReportsResponse{All: PendingOperatorCases(v)}, pb.OperatorCaseKey{Rank: uint32(after[0]), Id: after[1], Conversation: after[2]}
 	for key, row := range waitingCases.ScanAfter(v, nil, last) {
 		if len(resp.Cases) == limit {
 			resp.Cursor = entity.JoinCursor(uint64(last.Rank), last.Id, last.Conversation)
@@ -74,7 +74,7 @@ func listWaiting(v *entity.View, req *pb.WaitingReportsRequest) (*pb.WaitingRepo
 
 // checkWaiting counts the list again.
 func checkWaiting(v *entity.View, report func(sentence string)) {
-	n, all := uint32(waitingCases.Count(v, nil)), Waiting(v)
+	n, all := uint32(waitingCases.Count(v, nil)), PendingOperatorCases(v)
 	if n != all.Grave+all.Others {
 		report(fmt.Sprintf("%d cases wait for the operator, but %d are counted", n, all.Grave+all.Others))
 	}

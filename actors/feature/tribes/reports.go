@@ -24,20 +24,20 @@ const (
 var (
 	maxReports = entity.NewInt("max_reports_per_day", 50, entity.Setting[int]{Unit: "reports", Min: 1, Max: 200,
 		About: "bounds what one person can report in tribes and on pages in a day. 50: enough for a wave of spam."})
-	reportLife = entity.NewDuration("report_life", 30*day, entity.Setting[time.Duration]{Min: day, Max: 180 * day,
+	reportTTL = entity.NewDuration("report_life", 30*day, entity.Setting[time.Duration]{Min: day, Max: 180 * day,
 		About: "is how long a report waits for the moderators of a tribe or for you, how long its sender cannot repeat it, and how long " +
 			"an author can read why something of theirs was removed. 30 d: a copy of what its author has deleted must not stay for long."})
 )
 
 var (
-	sentReports = entity.TableBy[pb.SentReportKey]()
-	rations     = entity.OneRow[pb.ReportRation]()
-	notices     = entity.TableBy[pb.RemovalNoticeKey]()
+	sentReports  = entity.TableBy[pb.SentReportKey]()
+	reportQuotas = entity.OneRow[pb.ReportRation]()
+	notices      = entity.TableBy[pb.RemovalNoticeKey]()
 )
 
 // report runs on the tribe or the page. Strangers can report, too, what it shows to them.
 func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, error) {
-	found, err := look(tx, req)
+	found, err := reportTarget(tx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -62,10 +62,10 @@ func report(tx *entity.Tx, req *pb.SendReportRequest) (*pb.SendReportResponse, e
 	}
 	tx.Tell(tx.Caller().Ref(), &pb.ReportSentRequest{Object: object, Report: &pb.SentReport{ConversationId: tx.Self().ID, Reason: req.Reason, Text: req.Text}})
 	said := &pb.CaseReport{Reason: req.Reason}
-	if req.Text != "" && (beyondModerators(tx, about) || mayWrite(tx, about.Accused)) {
+	if req.Text != "" && (needsOperator(tx, about) || mayWrite(tx, about.Accused)) {
 		said.Text = req.Text
 	}
-	return &pb.SendReportResponse{}, file(tx, found, said)
+	return &pb.SendReportResponse{}, fileReport(tx, found, said)
 }
 
 // mayWrite reports whether the caller's text reaches the moderators: who was banned or blocked could go on writing to them,
@@ -74,15 +74,15 @@ func mayWrite(tx *entity.Tx, accused string) bool {
 	if _, here := conversation.Member(tx, tx.Caller().User); here {
 		return true
 	}
-	readers := judges(tx, accused)
+	readers := caseModerators(tx, accused)
 	if conversation.Bans.Has(tx, pb.BanKey{User: tx.Caller().Number}) || len(readers) > entity.QueryAsks.Of(tx)/2 { // Not all could be asked.
 		return false
 	}
 	return len(user.WithoutBlockers(tx, readers)) == len(readers)
 }
 
-// look returns what a report is about, if the caller can see it.
-func look(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, error) {
+// reportTarget returns what a report is about, if the caller can see it.
+func reportTarget(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, error) {
 	switch info := conversation.Of(tx); {
 	case req.Seq != 0 && req.UserId != "" || req.Seq == 0 && req.PlaceId != 0:
 		return nil, entity.Errorf(entity.Invalid, "report either a message, by its seq, or a member, by their user_id")
@@ -101,12 +101,12 @@ func look(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, 
 		if err != nil {
 			return nil, err
 		}
-		if !hasMet(tx, me, req.UserId) {
+		if !membershipsOverlap(tx, me, req.UserId) {
 			return nil, entity.Errorf(entity.NotFound, "this person is not a member of this tribe")
 		}
 		return &pb.QuoteReportedResponse{About: &pb.ReportCase{Kind: pb.ReportCase_PERSON, Accused: req.UserId}}, nil
 	}
-	found, err := lookAtMessage(tx, req)
+	found, err := reportedMessage(tx, req)
 	if err != nil {
 		if _, here := conversation.Member(tx, tx.Caller().User); !here {
 			return nil, conversation.ErrNotFound()
@@ -119,9 +119,9 @@ func look(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, 
 	return found, nil
 }
 
-// hasMet reports whether somebody is a member, or has left since another came: otherwise people would leave just in time.
+// membershipsOverlap reports whether somebody is a member, or has left since another came: otherwise people would leave just in time.
 // Who was here before is only for moderators to know.
-func hasMet(v entity.Viewer, me *pb.Member, id string) bool {
+func membershipsOverlap(v entity.Viewer, me *pb.Member, id string) bool {
 	lastRecord := func(m *pb.Member) (last uint64) {
 		for key := range recordRows.Scan(v, pb.TribeRecordByMember(m.Number)) {
 			last = key.Record
@@ -132,7 +132,7 @@ func hasMet(v entity.Viewer, me *pb.Member, id string) bool {
 	return here || m != nil && lastRecord(m) > lastRecord(me)
 }
 
-func lookAtMessage(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, error) {
+func reportedMessage(tx *entity.Tx, req *pb.SendReportRequest) (*pb.QuoteReportedResponse, error) {
 	if req.ItemId != 0 {
 		return copyOfItem(tx, pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId})
 	}
@@ -153,7 +153,7 @@ func copyOfTribe(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	}
 	t, _ := conversation.Tribes.Get(tx)
 	about := &pb.ReportCase{Kind: pb.ReportCase_TRIBE, Accused: conversation.Owner(tx), CoverBy: t.CoverBy}
-	return front(about, t.Cover, info.Name, t.Description, t.Rules, strings.Join(t.Tags, ", "), t.Question, info.Announcement), nil
+	return profileSnapshot(about, t.Cover, info.Name, t.Description, t.Rules, strings.Join(t.Tags, ", "), t.Question, info.Announcement), nil
 }
 
 // copyOfPage returns a case about the page, with what the caller sees of its owner. Only those learn its id who are shown something of it.
@@ -174,11 +174,11 @@ func copyOfPage(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	if p.Avatar != "" {
 		avatar = &pb.Image{Media: &pb.Media{Ref: p.Avatar}}
 	}
-	return front(&pb.ReportCase{Kind: pb.ReportCase_PAGE, Accused: owner}, avatar, strings.TrimSpace(p.FirstName+" "+p.LastName), p.Username, p.Bio), nil
+	return profileSnapshot(&pb.ReportCase{Kind: pb.ReportCase_PAGE, Accused: owner}, avatar, strings.TrimSpace(p.FirstName+" "+p.LastName), p.Username, p.Bio), nil
 }
 
-// front completes a case about a whole tribe or page. Its copy is a post with a picture, which may be nil, and a paragraph for each text.
-func front(about *pb.ReportCase, picture *pb.Image, texts ...string) *pb.QuoteReportedResponse {
+// profileSnapshot completes a case about a whole tribe or page. Its copy is a post with a picture, which may be nil, and a paragraph for each text.
+func profileSnapshot(about *pb.ReportCase, picture *pb.Image, texts ...string) *pb.QuoteReportedResponse {
 	post := &pb.Post{Text: &pb.Text{Text: strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), "\n\n")}}
 	if picture != nil {
 		post.Items = []*pb.Album_Item{{Type: &pb.Album_Item_Image{Image: picture}}}
@@ -225,7 +225,7 @@ func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, e
 	if message.Forwarded != nil { // A copy of it would outlive the erasure of its real author, who has never been here.
 		about.Forwarded = true
 		for _, ref := range conversation.Files(message.Content) {
-			about.Lent = append(about.Lent, lentAs(v, ref))
+			about.Lent = append(about.Lent, forwardedFileHash(v, ref))
 		}
 		return &pb.QuoteReportedResponse{About: about}, nil
 	}
@@ -235,8 +235,8 @@ func copyOf(v entity.Viewer, about *pb.ReportCase) (*pb.QuoteReportedResponse, e
 	return &pb.QuoteReportedResponse{About: about, Content: message.Content}, nil
 }
 
-// lentAs returns what a case has in place of the ref of a forwarded file, which would lead to its owner.
-func lentAs(v entity.Viewer, ref string) uint64 {
+// forwardedFileHash returns what a case has in place of the ref of a forwarded file, which would lead to its owner.
+func forwardedFileHash(v entity.Viewer, ref string) uint64 {
 	return binary.BigEndian.Uint64(v.KeyedHash("reported files", ref))
 }
 
@@ -273,7 +273,7 @@ func objectOf(v entity.Viewer, found *pb.QuoteReportedResponse, reason pb.CaseRe
 	if about.Seq == 0 && found.Content != nil {
 		what += fmt.Sprint(about.Refs, found.Content.GetPost().GetText().GetText())
 	}
-	if isGrave(reason) {
+	if isSevere(reason) {
 		what = "grave " + what
 	}
 	return binary.BigEndian.Uint64(v.KeyedHash("reported objects", what)) >> (64 - entity.NumberBits)
@@ -282,7 +282,7 @@ func objectOf(v entity.Viewer, found *pb.QuoteReportedResponse, reason pb.CaseRe
 // The rest runs on users.
 
 func mayReport(v *entity.View, req *pb.MaySendReportRequest) (*pb.MaySendReportResponse, error) {
-	ration, _ := rations.Get(v)
+	ration, _ := reportQuotas.Get(v)
 	return &pb.MaySendReportResponse{
 		Repeated: sentReports.Has(v, pb.SentReportKey{Object: req.Object}),
 		UsedUp:   user.DailyQuota(maxReports.Of(v)).Exhausted(v.Now(), ration.GetCountsUntil()),
@@ -294,9 +294,9 @@ func reported(tx *entity.Tx, req *pb.ReportSentRequest) (*pb.ReportSentResponse,
 		return nil, err
 	}
 	user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.Report.ConversationId))
-	ration, row := rations.Edit(tx), req.Report.CloneVT()
+	ration, row := reportQuotas.Edit(tx), req.Report.CloneVT()
 	ration.CountsUntil, row.At = user.DailyQuota(maxReports.Of(tx)).Use(tx.Now(), ration.CountsUntil), tx.Now().UnixMilli()
-	rations.Put(tx, ration)
+	reportQuotas.Put(tx, ration)
 	sentReports.Put(tx, pb.SentReportKey{Object: req.Object}, row)
 	return &pb.ReportSentResponse{}, nil
 }
@@ -314,16 +314,16 @@ func notify(tx *entity.Tx, req *pb.NotifyRemovalRequest) (*pb.NotifyRemovalRespo
 	}
 	row := req.Notice.CloneVT()
 	row.At = tx.Now().UnixMilli()
-	if !hearsReason(tx) {
+	if !maySeeReason(tx) {
 		row.Reason = ""
 	}
 	notices.Put(tx, pb.RemovalNoticeKey{Notice: tx.Emit(&pb.ContentRemoved{Notice: row})}, row)
 	return &pb.NotifyRemovalResponse{}, nil
 }
 
-// hearsReason reports whether the user is shown the caller's reason. It is a moderator's own words to one person, and anybody can
+// maySeeReason reports whether the user is shown the caller's reason. It is a moderator's own words to one person, and anybody can
 // found a tribe. So it must not be a way around a block, or to a minor.
-func hearsReason(tx *entity.Tx) bool {
+func maySeeReason(tx *entity.Tx) bool {
 	by := tx.Caller()
 	if user.IsMinor(tx) && !by.IsTenant() {
 		return user.May(tx, user.Requester{Caller: by}, pb.Act_SEND_MESSAGE).Allowed

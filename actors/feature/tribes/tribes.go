@@ -33,7 +33,7 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	entity.Command(claim),
 	entity.Command(lost),
 
-	conversation.OnTribeJoin(entered),
+	conversation.OnTribeJoin(onJoin),
 	entity.After(memberLeft),
 	entity.After(memberRemoved),
 	entity.Before(banning),
@@ -247,7 +247,7 @@ func apply(tx *entity.Tx, req *pb.ChangeTribeRequest) error {
 	}
 	conversation.Info.Put(tx, info)
 	conversation.Tribes.Put(tx, t)
-	return settle(tx)
+	return validateAndClaimName(tx)
 }
 
 func defaultJoinRule(visibility pb.Conversation_Visibility) pb.JoinRule {
@@ -330,11 +330,11 @@ func groupChanged(tx *entity.Tx, _ *pb.GroupChanged) error {
 	if !isTribe(tx) {
 		return nil
 	}
-	return settle(tx)
+	return validateAndClaimName(tx)
 }
 
-// settle checks the settings that the tribe has now, and takes or frees its name.
-func settle(tx *entity.Tx) error {
+// validateAndClaimName checks the settings that the tribe has now, and takes or frees its name.
+func validateAndClaimName(tx *entity.Tx) error {
 	info := conversation.Of(tx)
 	switch n := utf8.RuneCountInString(info.Name); {
 	case n < minNameChars || n > maxNameChars:

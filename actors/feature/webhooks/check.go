@@ -11,7 +11,7 @@ import (
 // Checked turns on the check of messages by the tenant's webhook before they are accepted.
 // With CheckRequired, a message is refused if the webhook does not answer.
 var (
-	Checked = entity.NewBool("checked", false, entity.Setting[bool]{ServerSet: true,
+	CheckEnabled = entity.NewBool("checked", false, entity.Setting[bool]{ServerSet: true,
 		About: "says that the tenant's webhook checks each message before it is accepted."})
 	CheckRequired = entity.NewBool("check_required", false, entity.Setting[bool]{ServerSet: true,
 		About: "says that a message is refused if the webhook does not answer."})
@@ -20,7 +20,7 @@ var (
 // checkSent checks a new message. A forwarded message was already checked in its original
 // conversation, and a generated one by the reviewer, before its pieces were shown.
 func checkSent(tx *entity.Tx, sent *pb.MessageSent) error {
-	if !Checked.Of(tx) || sent.Forwarded != nil || sent.Generated != nil {
+	if !CheckEnabled.Of(tx) || sent.Forwarded != nil || sent.Generated != nil {
 		return nil
 	}
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: sent.Content, Setting: settingOf(tx, tx.Head().Message)})
@@ -28,7 +28,7 @@ func checkSent(tx *entity.Tx, sent *pb.MessageSent) error {
 
 // checkSaid checks what is said in a room. The question is not stored, and not repeated.
 func checkSaid(tx *entity.Tx, said *pb.RoomSaid) error {
-	if !Checked.Of(tx) {
+	if !CheckEnabled.Of(tx) {
 		return nil
 	}
 	return check(tx, &pb.CheckMessageRequest{ConversationId: tx.Self().ID, Content: said.Content})
@@ -44,7 +44,7 @@ func checkRescheduled(tx *entity.Tx, req *pb.ChangeScheduledRequest) error {
 
 // checkAhead checks a message that is to be sent later, unless the command refuses it anyway.
 func checkAhead(tx *entity.Tx, content *pb.Content) error {
-	if !Checked.Of(tx) || content == nil {
+	if !CheckEnabled.Of(tx) || content == nil {
 		return nil
 	}
 	if _, err := conversation.RequireMember(tx); err != nil || conversation.ValidateContent(tx, content) != nil {
@@ -56,20 +56,20 @@ func checkAhead(tx *entity.Tx, content *pb.Content) error {
 // checkExplanation checks the explanation of a quiz, which its message must not give away. It is a text
 // of its own, and not a new field, so that an endpoint which knows nothing of polls reads it.
 func checkExplanation(tx *entity.Tx, req *pb.CreatePollRequest) error {
-	return checkAside(tx, req.Quiz.GetExplanation())
+	return checkExtraText(tx, req.Quiz.GetExplanation())
 }
 
 // checkAddress and checkNewAddress do the same for the address of a gathering.
 func checkAddress(tx *entity.Tx, req *pb.CreateGatheringRequest) error {
-	return checkAside(tx, req.Address)
+	return checkExtraText(tx, req.Address)
 }
 
 func checkNewAddress(tx *entity.Tx, req *pb.ChangeGatheringRequest) error {
-	return checkAside(tx, req.GetAddress())
+	return checkExtraText(tx, req.GetAddress())
 }
 
-func checkAside(tx *entity.Tx, text string) error {
-	if !Checked.Of(tx) || text == "" {
+func checkExtraText(tx *entity.Tx, text string) error {
+	if !CheckEnabled.Of(tx) || text == "" {
 		return nil
 	}
 	if _, err := conversation.RequireSender(tx); err != nil {
@@ -80,7 +80,7 @@ func checkAside(tx *entity.Tx, text string) error {
 
 // checkAdded checks what is added to an album, as if it were sent as one message.
 func checkAdded(tx *entity.Tx, req *pb.AddToAlbumRequest) error {
-	if !Checked.Of(tx) || len(req.Items) == 0 || len(req.Items) > conversation.MaxAlbumItemsPerCall {
+	if !CheckEnabled.Of(tx) || len(req.Items) == 0 || len(req.Items) > conversation.MaxAlbumItemsPerCall {
 		return nil
 	}
 	if _, err := conversation.Require(tx, pb.Right_ADD_TO_ALBUMS); err != nil {
@@ -99,7 +99,7 @@ func checkCaption(tx *entity.Tx, req *pb.CaptionAlbumItemRequest) error {
 }
 
 func checkEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
-	if !Checked.Of(tx) {
+	if !CheckEnabled.Of(tx) {
 		return nil
 	}
 	sent, _ := tx.Event(edited.Seq).Body.(*pb.MessageSent)

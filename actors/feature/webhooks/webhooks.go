@@ -81,14 +81,14 @@ func settingOf(v entity.Viewer, seq uint64) *pb.WebhookSetting {
 		row, _ := conversation.PostSettings.Get(v, pb.PostSettingsKey{Seq: seq})
 		s.Readers = cmp.Or(row.GetKind(), pb.Readers_MEMBERS)
 	}
-	if s.Readers == pb.Readers_PUBLIC && !forStrangers(v, seq) {
+	if s.Readers == pb.Readers_PUBLIC && !isPublic(v, seq) {
 		s.Readers = pb.Readers_MEMBERS
 	}
 	return s
 }
 
-// forStrangers reports whether they really read something public. They do not if the tribe has been closed, or the author is a minor.
-func forStrangers(v entity.Viewer, seq uint64) bool {
+// isPublic reports whether they really read something public. They do not if the tribe has been closed, or the author is a minor.
+func isPublic(v entity.Viewer, seq uint64) bool {
 	e := v.Event(seq)
 	if e == nil || !conversation.IsThread(v) && !conversation.OpenToStrangers(conversation.Of(v)) {
 		return false
@@ -116,7 +116,7 @@ func showAccount(v *entity.View, req *pb.ShowAccountWebhookRequest) (*pb.ShowWeb
 		erased := (&pb.AccountErased{}).ProtoReflect().Descriptor()
 		number := proto.GetExtension(erased.Options(), pb.E_Event).(*pb.EventType).Number
 		return &pb.ShowWebhookResponse{
-			Type: dotted(string(erased.Name())), UserId: account.ErasedId, Event: &pb.Event{Type: number, Seq: req.Seq, At: account.ErasedAt},
+			Type: eventTypeName(string(erased.Name())), UserId: account.ErasedId, Event: &pb.Event{Type: number, Seq: req.Seq, At: account.ErasedAt},
 		}, nil
 	}
 	return &pb.ShowWebhookResponse{}, nil
@@ -132,12 +132,12 @@ func logged(v *entity.View, seq uint64, reach entity.ReadScope) *pb.ShowWebhookR
 	if event == nil {
 		return &pb.ShowWebhookResponse{}
 	}
-	return &pb.ShowWebhookResponse{Type: dotted(event.Type.Name), Event: v.Visible(event, reach).Wire()}
+	return &pb.ShowWebhookResponse{Type: eventTypeName(event.Type.Name), Event: v.Visible(event, reach).Wire()}
 }
 
-// dotted returns the name of an event in the format of Standard Webhooks: MessageSent is
+// eventTypeName returns the name of an event in the format of Standard Webhooks: MessageSent is
 // message.sent.
-func dotted(name string) string {
+func eventTypeName(name string) string {
 	var b strings.Builder
 	for i, r := range name {
 		if unicode.IsUpper(r) && i > 0 {
