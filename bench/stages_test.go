@@ -117,7 +117,7 @@ func newStagedServer(b *testing.B, d wire.Dialect) *stagedServer {
 	if err != nil {
 		b.Fatal(err)
 	}
-	hub.FlushBy(y)
+	hub.SetFlusher(y)
 	y.core, err = host.NewCore(host.Config{
 		Registry: r, Storage: openStore(b), Clock: y, Scheduler: y, Listener: hub, Log: slog.New(slog.DiscardHandler),
 		Tenants: map[string]*entity.Policy{tenant: benchPolicy(b)}, Fatal: func(err error) { panic(err) },

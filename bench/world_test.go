@@ -89,7 +89,7 @@ func newWorld(b testing.TB, d wire.Dialect, loops int, followers map[string]host
 		b.Fatal(err)
 	}
 	w.hub = hub
-	hub.FlushBy(w)
+	hub.SetFlusher(w)
 	w.host, err = host.Start(host.Config{
 		Registry: r, Storage: w.store, Listener: hub, Log: slog.New(slog.DiscardHandler),
 		Tenants: map[string]*entity.Policy{tenant: policy}, Fatal: func(err error) { panic(err) },

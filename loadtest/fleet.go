@@ -114,7 +114,7 @@ func (l *link) read() error {
 func (l *link) decrypt() error {
 	for {
 		var err error
-		if l.left, err = l.tls.Append(l.left); errors.Is(err, tlsloop.ErrLater) {
+		if l.left, err = l.tls.Append(l.left); errors.Is(err, tlsloop.ErrWouldBlock) {
 			break
 		}
 		if err != nil {

@@ -126,7 +126,7 @@ func (s *Server) request(ctx context.Context, method, path string, sent io.Reade
 		return nil, err
 	}
 	req.Header.Set("Content-Type", "application/json")
-	resp, err := httpapi.Operator(s.DataDir).Do(req)
+	resp, err := httpapi.OperatorClient(s.DataDir).Do(req)
 	if err != nil {
 		return nil, err
 	}

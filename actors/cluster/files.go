@@ -27,7 +27,7 @@ type Files struct {
 	lacking       atomic.Bool // mendIfLacking is waiting
 }
 
-// Uploads is the part of a node that has unfinished uploads. files.Depot is one.
+// Uploads is the part of a node that has unfinished uploads. files.Service is one.
 type Uploads interface {
 	// OpenUpload opens an unfinished upload, if it has so many bytes of it that count.
 	OpenUpload(name string, length uint64) (*os.File, error)

@@ -8,9 +8,9 @@ import (
 	"kith/actors/entity"
 )
 
-// CacheTokens is the default size of a Cache. 16,384 tokens take about 3 MB. They are
+// DefaultCacheSize is the default size of a Cache. 16,384 tokens take about 3 MB. They are
 // enough for 10,000 connections and for everybody who calls the HTTP API within a minute.
-const CacheTokens = 16384
+const DefaultCacheSize = 16384
 
 // A Cache is a Verifier that remembers the tokens it has accepted. Clients send the same
 // token with each HTTP request and each reconnect, and a lookup takes 1 µs instead of 110
@@ -22,9 +22,9 @@ type Cache struct {
 
 	mu      sync.Mutex // guards the fields below
 	byHash  map[tokenHash]int32
-	entries []cached // linked into a ring; every idle connection has one, so they are kept small: 140 bytes instead of 310
-	free    []int32  // entries that hold no token
-	recent  int32    // the most recently used entry; noEntry: the cache is empty
+	entries []cacheEntry // linked into a ring; every idle connection has one, so they are kept small: 140 bytes instead of 310
+	free    []int32      // entries that hold no token
+	recent  int32        // the most recently used entry; noEntry: the cache is empty
 }
 
 // A tokenHash is half of a SHA-256 hash, which is enough to make collisions infeasible.
@@ -33,11 +33,11 @@ type tokenHash [sha256.Size / 2]byte
 // noEntry is an index that means that there is no entry.
 const noEntry = -1
 
-// cached is an accepted token.
-type cached struct {
+// cacheEntry is an accepted token.
+type cacheEntry struct {
 	hash           tokenHash
 	caller         entity.Caller
-	trust          *Trust
+	keyStatus      *KeyStatus
 	issued         int64  // as in a Lease
 	expires, until int64  // Unix milliseconds; from until on, the token is refused
 	before, after  int32  // neighbours in the ring: the next more recently and the next less recently used entry
@@ -65,14 +65,14 @@ func (c *Cache) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 	case c.verifier.now().UnixMilli() >= known.until:
 		c.forget(hash)
 		return entity.Caller{}, Lease{}, ErrExpired
-	case !known.trust.Ended():
-		return known.caller, Lease{time.UnixMilli(known.expires), known.issued, known.trust, known.born, known.phone}, nil
+	case !known.keyStatus.Revoked():
+		return known.caller, Lease{time.UnixMilli(known.expires), known.issued, known.keyStatus, known.born, known.phone}, nil
 	}
 	t, err := c.verifier.verify(token)
 	switch {
 	case err == nil:
-		c.remember(cached{
-			hash: hash, caller: t.caller, trust: t.lease.Trust,
+		c.remember(cacheEntry{
+			hash: hash, caller: t.caller, keyStatus: t.lease.KeyStatus,
 			issued: t.lease.Issued, expires: t.lease.Expires.UnixMilli(), until: t.until.UnixMilli(), born: t.lease.Born, phone: t.lease.Phone,
 		})
 	case ok:
@@ -82,7 +82,7 @@ func (c *Cache) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 }
 
 // lookup returns the entry of a token and marks it as the most recently used one.
-func (c *Cache) lookup(hash tokenHash) (known cached, ok bool) {
+func (c *Cache) lookup(hash tokenHash) (known cacheEntry, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	i, ok := c.byHash[hash]
@@ -96,7 +96,7 @@ func (c *Cache) lookup(hash tokenHash) (known cached, ok bool) {
 
 // remember adds a token. If the cache is full, it first removes the least recently used
 // one.
-func (c *Cache) remember(t cached) {
+func (c *Cache) remember(t cacheEntry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if i, ok := c.byHash[t.hash]; ok { // Another request added it at the same time, or its key has changed.
@@ -130,7 +130,7 @@ func (c *Cache) forget(hash tokenHash) {
 func (c *Cache) drop(i int32) {
 	c.unlink(i)
 	delete(c.byHash, c.entries[i].hash)
-	c.entries[i] = cached{}
+	c.entries[i] = cacheEntry{}
 	c.free = append(c.free, i)
 }
 

@@ -13,9 +13,9 @@ import (
 )
 
 func TestACachedTokenExpires(t *testing.T) {
-	w := newWorld(t)
-	c := NewCache(w.verifier, 8)
-	token := w.good(t)
+	fx := newFixture(t)
+	c := NewCache(fx.verifier, 8)
+	token := fx.good(t)
 	first, lease, err := c.Verify(token)
 	if err != nil {
 		t.Fatal(err)
@@ -24,7 +24,7 @@ func TestACachedTokenExpires(t *testing.T) {
 	if err != nil || again != first || !leaseAgain.Expires.Equal(lease.Expires) {
 		t.Errorf("the second answer is %+v, %v, %v; want %+v, %v", again, leaseAgain, err, first, lease)
 	}
-	w.now = lease.Expires.Add(entity.TokenLeeway.Of(&w.policy))
+	fx.now = lease.Expires.Add(entity.TokenLeeway.Of(&fx.policy))
 	for range 2 {
 		if _, _, err := c.Verify(token); err != ErrExpired {
 			t.Errorf("an expired token: %v, want ErrExpired", err)
@@ -36,11 +36,11 @@ func TestACachedTokenExpires(t *testing.T) {
 }
 
 func TestACacheForgetsTheLeastRecentToken(t *testing.T) {
-	w := newWorld(t)
-	c := NewCache(w.verifier, 2)
+	fx := newFixture(t)
+	c := NewCache(fx.verifier, 2)
 	tokens := make([]string, 3)
 	for i := range tokens {
-		tokens[i] = w.good(t, "sub", fmt.Sprint("user", i))
+		tokens[i] = fx.good(t, "sub", fmt.Sprint("user", i))
 	}
 	verify := func(i int) {
 		t.Helper()
@@ -56,7 +56,7 @@ func TestACacheForgetsTheLeastRecentToken(t *testing.T) {
 		t.Fatalf("%d and %d tokens, want 2", len(c.byHash), n)
 	}
 	// With a verifier that has no keys, only cached tokens are accepted.
-	c.verifier, _ = NewVerifier(nil, w.verifier.now)
+	c.verifier, _ = NewVerifier(nil, fx.verifier.now)
 	verify(0)
 	verify(2)
 	if _, _, err := c.Verify(tokens[1]); err == nil {
@@ -65,11 +65,11 @@ func TestACacheForgetsTheLeastRecentToken(t *testing.T) {
 }
 
 func TestACacheIsUsedByManyAtOnce(t *testing.T) {
-	w := newWorld(t)
-	c := NewCache(w.verifier, 4)
+	fx := newFixture(t)
+	c := NewCache(fx.verifier, 4)
 	tokens := make([]string, 8)
 	for i := range tokens {
-		tokens[i] = w.good(t, "sub", fmt.Sprint("user", i))
+		tokens[i] = fx.good(t, "sub", fmt.Sprint("user", i))
 	}
 	var all sync.WaitGroup
 	for g := range 4 {
@@ -126,7 +126,7 @@ func TestTheRingHoldsTheMostRecentTokensInOrder(t *testing.T) {
 				want = append([]byte{token}, slices.Delete(want, at, at+1)...)
 			}
 		default:
-			c.remember(cached{hash: hash})
+			c.remember(cacheEntry{hash: hash})
 			if at < 0 {
 				want = append([]byte{token}, want[:min(len(want), 4)]...)
 			}

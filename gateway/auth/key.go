@@ -40,24 +40,24 @@ const (
 type Key struct {
 	ID        string // the key id (kid) in tokens; empty: tokens need not have one
 	Algorithm string
-	material  any    // ed25519.PublicKey, *rsa.PublicKey, *ecdsa.PublicKey; []byte for HS256
-	own       bool   // the server signs access tokens with it
-	trust     *Trust // set by the Verifier that has the key
+	material  any        // ed25519.PublicKey, *rsa.PublicKey, *ecdsa.PublicKey; []byte for HS256
+	own       bool       // the server signs access tokens with it
+	keyStatus *KeyStatus // set by the Verifier that has the key
 }
 
-// A Trust shows whether a key still belongs to its tenant. Everything that a client opens
+// A KeyStatus shows whether a key still belongs to its tenant. Everything that a client opens
 // with a token of the key, such as a connection, holds the Trust and is closed when the
 // Trust ends. A nil Trust never ends.
-type Trust struct {
-	ended atomic.Bool
-	own   bool // as in its Key
+type KeyStatus struct {
+	revoked atomic.Bool
+	own     bool // as in its Key
 }
 
-// Ended reports whether the tenant no longer has the key.
-func (t *Trust) Ended() bool { return t != nil && t.ended.Load() }
+// Revoked reports whether the tenant no longer has the key.
+func (s *KeyStatus) Revoked() bool { return s != nil && s.revoked.Load() }
 
-// End marks the key as removed.
-func (t *Trust) End() { t.ended.Store(true) }
+// Revoke marks the key as removed.
+func (s *KeyStatus) Revoke() { s.revoked.Store(true) }
 
 // same reports whether both keys have the same id and the same material.
 func (k Key) same(other Key) bool { return k.ID == other.ID && k.equal(other) }

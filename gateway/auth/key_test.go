@@ -136,13 +136,13 @@ func TestKeyFilesThatAreNotKeysAreRefused(t *testing.T) {
 var b64 = base64.RawURLEncoding.EncodeToString
 
 // jwksOf returns a JWKS with beta's keys and two keys that have to be ignored.
-func jwksOf(t testing.TB, w *world) []byte {
-	point, err := w.ec.PublicKey.Bytes()
+func jwksOf(t testing.TB, fx *fixture) []byte {
+	point, err := fx.ec.PublicKey.Bytes()
 	must(t, err)
 	text, err := json.Marshal(map[string]any{"keys": []map[string]string{
-		{"kty": "OKP", "crv": "Ed25519", "kid": "o", "alg": "EdDSA", "use": "sig", "x": b64(w.beta.Public().(ed25519.PublicKey))},
+		{"kty": "OKP", "crv": "Ed25519", "kid": "o", "alg": "EdDSA", "use": "sig", "x": b64(fx.beta.Public().(ed25519.PublicKey))},
 		{"kty": "EC", "crv": "P-256", "kid": "e", "x": b64(point[1:33]), "y": b64(point[33:])},
-		{"kty": "RSA", "kid": "r", "n": b64(w.rsa.N.Bytes()), "e": b64(big.NewInt(int64(w.rsa.E)).Bytes())},
+		{"kty": "RSA", "kid": "r", "n": b64(fx.rsa.N.Bytes()), "e": b64(big.NewInt(int64(fx.rsa.E)).Bytes())},
 		{"kty": "RSA", "kid": "enc", "use": "enc", "n": "x", "e": "y"},
 		{"kty": "new", "kid": "new"},
 	}})
@@ -151,27 +151,27 @@ func jwksOf(t testing.TB, w *world) []byte {
 }
 
 func TestAKeySetVerifiesTokensByTheirKeyID(t *testing.T) {
-	w := newWorld(t)
+	fx := newFixture(t)
 	path := filepath.Join(t.TempDir(), "jwks.json")
-	must(t, os.WriteFile(path, jwksOf(t, w), 0o644))
+	must(t, os.WriteFile(path, jwksOf(t, fx), 0o644))
 	keys, err := ReadJWKS(path)
 	must(t, err)
 	if len(keys) != 3 {
 		t.Fatalf("%d keys, want 3", len(keys))
 	}
-	v, err := NewVerifier([]Tenant{{Name: "beta", Number: 2, Keys: keys, Policy: &w.policy}}, w.verifier.now)
+	v, err := NewVerifier([]Tenant{{Name: "beta", Number: 2, Keys: keys, Policy: &fx.policy}}, fx.verifier.now)
 	must(t, err)
 	beta := claims("tenant", "beta")
 	for name, token := range map[string]string{
-		"o": sign(t, jwt.SigningMethodEdDSA, w.beta, beta, "kid", "o"),
-		"e": sign(t, jwt.SigningMethodES256, w.ec, beta, "kid", "e"),
-		"r": sign(t, jwt.SigningMethodRS256, w.rsa, beta, "kid", "r"),
+		"o": sign(t, jwt.SigningMethodEdDSA, fx.beta, beta, "kid", "o"),
+		"e": sign(t, jwt.SigningMethodES256, fx.ec, beta, "kid", "e"),
+		"r": sign(t, jwt.SigningMethodRS256, fx.rsa, beta, "kid", "r"),
 	} {
 		if _, _, err := v.Verify(token); err != nil {
 			t.Errorf("key %s: %v", name, err)
 		}
 	}
-	token := sign(t, jwt.SigningMethodEdDSA, w.beta, beta, "kid", "enc")
+	token := sign(t, jwt.SigningMethodEdDSA, fx.beta, beta, "kid", "enc")
 	if _, _, err := v.Verify(token); err == nil || err.Msg != "the token's key id (kid) is not one of its tenant's keys" {
 		t.Errorf("a key id that does not belong to a signature key: %v", err)
 	}
@@ -209,7 +209,7 @@ func TestBadKeySetsAreRefused(t *testing.T) {
 
 // FuzzJWKS checks that ParseJWKS does not panic and returns only usable keys.
 func FuzzJWKS(f *testing.F) {
-	f.Add(jwksOf(f, newWorld(f)))
+	f.Add(jwksOf(f, newFixture(f)))
 	for text := range badKeySets {
 		f.Add([]byte(text))
 	}
@@ -227,11 +227,11 @@ func FuzzJWKS(f *testing.F) {
 }
 
 func TestMintMakesWhatVerifyAccepts(t *testing.T) {
-	w := newWorld(t)
+	fx := newFixture(t)
 	c := Claims{User: "ann", Tenant: "alpha", Device: "phone", Audience: "kith", IssuedAt: start.Unix(), Expires: start.Unix() + 60}
-	token, err := Mint(w.alpha, c)
+	token, err := Mint(fx.alpha, c)
 	must(t, err)
-	caller, lease, refused := w.verifier.Verify(token)
+	caller, lease, refused := fx.verifier.Verify(token)
 	if refused != nil || caller.User != "ann" || caller.Device != "phone" || lease.Expires.Unix() != c.Expires {
 		t.Errorf("caller = %+v, %v, %v", caller, lease, refused)
 	}
@@ -242,7 +242,7 @@ func TestMintMakesWhatVerifyAccepts(t *testing.T) {
 	} {
 		bad := c
 		change(&bad)
-		_, err := Mint(w.alpha, bad)
+		_, err := Mint(fx.alpha, bad)
 		wantError(t, "mint", err, name)
 	}
 }

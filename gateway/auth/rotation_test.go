@@ -10,8 +10,8 @@ import (
 
 // alphaWith returns the tenant alpha with only those of its keys that have the given
 // indexes.
-func (w *world) alphaWith(keys ...int) Tenant {
-	t := (*w.verifier.tenants.Load())[0]
+func (fx *fixture) alphaWith(keys ...int) Tenant {
+	t := (*fx.verifier.tenants.Load())[0]
 	all := t.Keys
 	t.Keys = nil
 	for _, k := range keys {
@@ -21,30 +21,30 @@ func (w *world) alphaWith(keys ...int) Tenant {
 }
 
 func TestRemovedKeysAreNotAccepted(t *testing.T) {
-	w := newWorld(t)
-	c := NewCache(w.verifier, 8)
-	whole, less, least := w.alphaWith(0, 1, 2), w.alphaWith(0, 2), w.alphaWith(2)
-	own, rotated := w.good(t), sign(t, jwt.SigningMethodEdDSA, w.named, claims(), "kid", "rotated")
-	unseen := sign(t, jwt.SigningMethodEdDSA, w.named, claims("sub", "bob"), "kid", "rotated")
-	verify := func(token string) *Trust {
+	fx := newFixture(t)
+	c := NewCache(fx.verifier, 8)
+	whole, less, least := fx.alphaWith(0, 1, 2), fx.alphaWith(0, 2), fx.alphaWith(2)
+	own, rotated := fx.good(t), sign(t, jwt.SigningMethodEdDSA, fx.named, claims(), "kid", "rotated")
+	unseen := sign(t, jwt.SigningMethodEdDSA, fx.named, claims("sub", "bob"), "kid", "rotated")
+	verify := func(token string) *KeyStatus {
 		t.Helper()
 		_, lease, err := c.Verify(token)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return lease.Trust
+		return lease.KeyStatus
 	}
-	verify(w.good(t, "sub", "carol"))
+	verify(fx.good(t, "sub", "carol"))
 	kept, lost := verify(own), verify(rotated)
 	replace := func(with Tenant, wantAdded, wantGone int) {
 		t.Helper()
-		if added, gone, err := w.verifier.Replace(with); added != wantAdded || gone != wantGone || err != nil {
+		if added, gone, err := fx.verifier.Replace(with); added != wantAdded || gone != wantGone || err != nil {
 			t.Errorf("Replace = %d, %d, %v, want %d and %d", added, gone, err, wantAdded, wantGone)
 		}
 	}
 	replace(less, 0, 1)
-	if kept.Ended() || !lost.Ended() {
-		t.Errorf("trust ended = %v and %v, want false and true", kept.Ended(), lost.Ended())
+	if kept.Revoked() || !lost.Revoked() {
+		t.Errorf("trust ended = %v and %v, want false and true", kept.Revoked(), lost.Revoked())
 	}
 	for range 2 { // The result is the same each time.
 		if _, _, err := c.Verify(rotated); err != ErrExpired {
@@ -56,13 +56,13 @@ func TestRemovedKeysAreNotAccepted(t *testing.T) {
 	}
 	replace(less, 0, 0)
 	replace(whole, 1, 0)
-	if again := verify(rotated); again == lost || again.Ended() || verify(rotated) != again || ringOf(t, c) != 3 {
+	if again := verify(rotated); again == lost || again.Revoked() || verify(rotated) != again || ringOf(t, c) != 3 {
 		t.Error("a key that was added again is not trusted")
 	}
-	if slices.ContainsFunc(c.entries, func(e cached) bool { return e.trust.Ended() }) {
+	if slices.ContainsFunc(c.entries, func(e cacheEntry) bool { return e.keyStatus.Revoked() }) {
 		t.Error("the cache still has a token with the Trust of a removed key")
 	}
-	renamed := w.alphaWith(0, 1, 2)
+	renamed := fx.alphaWith(0, 1, 2)
 	renamed.Keys[1].ID = "another"
 	replace(renamed, 1, 1)
 	replace(least, 0, 2)
@@ -79,24 +79,24 @@ func TestRemovedKeysAreNotAccepted(t *testing.T) {
 }
 
 func TestInvalidKeysDoNotReplaceTheOldOnes(t *testing.T) {
-	w := newWorld(t)
-	token := w.good(t)
-	beta := (*w.verifier.tenants.Load())[1]
-	beta.Keys = append(slices.Clone(beta.Keys), w.alphaWith(2).Keys...) // Alpha's secret.
+	fx := newFixture(t)
+	token := fx.good(t)
+	beta := (*fx.verifier.tenants.Load())[1]
+	beta.Keys = append(slices.Clone(beta.Keys), fx.alphaWith(2).Keys...) // Alpha's secret.
 	for want, bad := range map[string]Tenant{
-		"no key":               {Name: "alpha", Policy: &w.policy},
-		"there is no tenant":   {Name: "gamma", Policy: &w.policy},
-		"two of its keys have": w.alphaWith(1, 1),
+		"no key":               {Name: "alpha", Policy: &fx.policy},
+		"there is no tenant":   {Name: "gamma", Policy: &fx.policy},
+		"two of its keys have": fx.alphaWith(1, 1),
 		"have the same secret": beta,
 	} {
-		if _, _, err := w.verifier.Replace(bad); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := fx.verifier.Replace(bad); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
-	if _, _, err := w.verifier.Verify(token); err != nil {
+	if _, _, err := fx.verifier.Verify(token); err != nil {
 		t.Error(err)
 	}
-	if _, err := NewVerifier([]Tenant{w.alphaWith(0, 2), beta}, w.verifier.now); err == nil || !strings.Contains(err.Error(), "have the same secret") {
+	if _, err := NewVerifier([]Tenant{fx.alphaWith(0, 2), beta}, fx.verifier.now); err == nil || !strings.Contains(err.Error(), "have the same secret") {
 		t.Errorf("a new verifier: %v", err)
 	}
 }

@@ -52,18 +52,18 @@ type Tenant struct {
 // A Lease limits how long a client may keep open what it opened with a token, such as a
 // connection.
 type Lease struct {
-	Expires time.Time
-	Issued  int64 // the token's claim "iat" in Unix seconds; 0: it has none
-	Trust   *Trust
-	Born    uint32 // the token's claim "birthdate", as in pb.ConnectDeviceRequest; 0: it has none
-	Phone   uint64 // the digits of a verified phone number in the token; 0: it has none
+	Expires   time.Time
+	Issued    int64 // the token's claim "iat" in Unix seconds; 0: it has none
+	KeyStatus *KeyStatus
+	Born      uint32 // the token's claim "birthdate", as in pb.ConnectDeviceRequest; 0: it has none
+	Phone     uint64 // the digits of a verified phone number in the token; 0: it has none
 }
 
 // Describe adds what the token says about the device and its user to the call that registers
 // them.
 func (l Lease) Describe(req *pb.ConnectDeviceRequest) {
 	req.IssuedAt, req.BirthDate, req.PhoneNumber = l.Issued, l.Born, l.Phone
-	req.OwnToken = l.Trust != nil && l.Trust.own
+	req.OwnToken = l.KeyStatus != nil && l.KeyStatus.own
 }
 
 // Required returns the error for a device that was registered, but whose user has to do
@@ -84,12 +84,12 @@ type Verifier struct {
 	// that are valid at any time from now to Latest are accepted. Nil means that the clock
 	// is correct. Set it before the first call of Verify.
 	Latest func() time.Time
-	// Personal is told the name of a tenant whose token has a mail address or a phone number as its user
+	// OnPersonalID is told the name of a tenant whose token has a mail address or a phone number as its user
 	// id. It may be nil. Set it before the first call of Verify.
-	Personal func(tenant string)
+	OnPersonalID func(tenant string)
 
-	changing sync.Mutex               // held by Replace
-	tenants  atomic.Pointer[[]Tenant] // sorted by name; immutable, replaced as a whole
+	replaceMu sync.Mutex               // held by Replace
+	tenants   atomic.Pointer[[]Tenant] // sorted by name; immutable, replaced as a whole
 }
 
 // NewVerifier returns a Verifier for the tokens of tenants. It reads the time from now.
@@ -113,7 +113,7 @@ func NewVerifier(tenants []Tenant, now func() time.Time) (*Verifier, error) {
 		}
 		t.Keys = slices.Clone(t.Keys)
 		for i := range t.Keys {
-			t.Keys[i].trust = &Trust{own: t.Keys[i].own}
+			t.Keys[i].keyStatus = &KeyStatus{own: t.Keys[i].own}
 		}
 		all = slices.Insert(all, i, t)
 	}
@@ -153,8 +153,8 @@ func SharedSecret(some, others []Key) bool {
 // that was opened with its tokens. If the audience changes, the Trust of all old keys ends;
 // clients can then connect again. After an error, nothing has changed.
 func (v *Verifier) Replace(t Tenant) (added, gone int, err error) {
-	v.changing.Lock()
-	defer v.changing.Unlock()
+	v.replaceMu.Lock()
+	defer v.replaceMu.Unlock()
 	all := slices.Clone(*v.tenants.Load())
 	i, ok := find(all, t.Name)
 	if !ok {
@@ -168,17 +168,17 @@ func (v *Verifier) Replace(t Tenant) (added, gone int, err error) {
 	for n := range t.Keys {
 		k := &t.Keys[n]
 		if known := slices.IndexFunc(old.Keys, k.same); known >= 0 && t.Audience == old.Audience {
-			k.trust = old.Keys[known].trust
+			k.keyStatus = old.Keys[known].keyStatus
 			continue
 		}
-		k.trust = &Trust{own: k.own}
+		k.keyStatus = &KeyStatus{own: k.own}
 		added++
 	}
 	all[i] = t
 	v.tenants.Store(&all) // Before the Trusts end, so that no new connection uses a removed key.
 	for _, k := range old.Keys {
-		if !slices.ContainsFunc(t.Keys, func(now Key) bool { return now.trust == k.trust }) {
-			k.trust.End()
+		if !slices.ContainsFunc(t.Keys, func(now Key) bool { return now.keyStatus == k.keyStatus }) {
+			k.keyStatus.Revoke()
 			gone++
 		}
 	}
@@ -211,62 +211,62 @@ func (v *Verifier) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 	return t.caller, t.lease, err
 }
 
-// verified is the result of a valid token.
-type verified struct {
+// verifiedToken is the result of a valid token.
+type verifiedToken struct {
 	caller entity.Caller
 	lease  Lease
 	until  time.Time // when the token is refused: its expiry time plus the tenant's leeway
 }
 
-func (v *Verifier) verify(token string) (verified, *entity.Error) {
+func (v *Verifier) verify(token string) (verifiedToken, *entity.Error) {
 	if token == "" {
-		return verified{}, unauthorized("there is no token")
+		return verifiedToken{}, unauthorized("there is no token")
 	}
 	if len(token) > MaxTokenBytes {
-		return verified{}, unauthorized("the token is longer than %d bytes", MaxTokenBytes)
+		return verifiedToken{}, unauthorized("the token is longer than %d bytes", MaxTokenBytes)
 	}
 	if strings.HasPrefix(token, serverKeyPrefix) {
-		return verified{}, unauthorized("a server key works over HTTP only")
+		return verifiedToken{}, unauthorized("a server key works over HTTP only")
 	}
 	// The base64 decoder ignores line ends, but a token must not have any.
 	if strings.ContainsAny(token, "\r\n") {
-		return verified{}, unauthorized("the token is not a JWT")
+		return verifiedToken{}, unauthorized("the token is not a JWT")
 	}
 	claims := jwt.MapClaims{}
 	var tenant *Tenant
-	var trust *Trust
+	var keyStatus *KeyStatus
 	_, err := v.parser.ParseWithClaims(token, claims, func(t *jwt.Token) (any, error) {
 		var err error
 		if tenant, err = v.tenant(claims); err != nil {
 			return nil, err
 		}
 		key, err := tenant.key(t)
-		trust = key.trust
+		keyStatus = key.keyStatus
 		return key.material, err
 	})
 	if err != nil {
-		return verified{}, refusal(err)
+		return verifiedToken{}, refusal(err)
 	}
 	expires, refused := tenant.checkTimes(claims, v.now(), v.latest())
 	if refused != nil {
-		return verified{}, refused
+		return verifiedToken{}, refused
 	}
 	caller, refused := tenant.caller(claims)
 	if refused != nil {
-		return verified{}, refused
+		return verifiedToken{}, refused
 	}
-	if _, number := entity.ParsePhoneNumber(caller.User); v.Personal != nil && (number || strings.Contains(caller.User, "@")) {
-		v.Personal(tenant.Name)
+	if _, number := entity.ParsePhoneNumber(caller.User); v.OnPersonalID != nil && (number || strings.Contains(caller.User, "@")) {
+		v.OnPersonalID(tenant.Name)
 	}
 	born, refused := birthDate(claims)
 	if refused != nil {
-		return verified{}, refused
+		return verifiedToken{}, refused
 	}
-	lease := Lease{Expires: expires, Trust: trust, Born: born, Phone: phoneNumber(claims)}
-	if issued, said, _ := instant(claims, "iat"); said { // checkTimes has checked it.
+	lease := Lease{Expires: expires, KeyStatus: keyStatus, Born: born, Phone: phoneNumber(claims)}
+	if issued, said, _ := timeClaim(claims, "iat"); said { // checkTimes has checked it.
 		lease.Issued = issued.Unix()
 	}
-	return verified{caller, lease, expires.Add(entity.TokenLeeway.Of(tenant.Policy))}, nil
+	return verifiedToken{caller, lease, expires.Add(entity.TokenLeeway.Of(tenant.Policy))}, nil
 }
 
 func (v *Verifier) latest() time.Time {
@@ -300,7 +300,7 @@ func refusal(err error) *entity.Error {
 // determines which keys have to verify the token.
 func (v *Verifier) tenant(claims jwt.MapClaims) (*Tenant, error) {
 	all := *v.tenants.Load()
-	name, ok, err := text(claims, "tenant")
+	name, ok, err := stringClaim(claims, "tenant")
 	switch {
 	case err != nil:
 		return nil, err
@@ -359,7 +359,7 @@ func (t *Tenant) single(algorithm string) bool {
 // checkTimes returns when a token expires. It refuses a token that is not valid at any
 // time from now to latest.
 func (t *Tenant) checkTimes(claims jwt.MapClaims, now, latest time.Time) (time.Time, *entity.Error) {
-	expires, ok, err := instant(claims, "exp")
+	expires, ok, err := timeClaim(claims, "exp")
 	switch {
 	case err != nil:
 		return expires, err
@@ -371,7 +371,7 @@ func (t *Tenant) checkTimes(claims jwt.MapClaims, now, latest time.Time) (time.T
 		return expires, unauthorized("the token is valid for longer than its tenant allows (%v)", entity.TokenMaxTTL.Of(t.Policy))
 	}
 	for _, claim := range []string{"nbf", "iat"} {
-		from, ok, err := instant(claims, claim)
+		from, ok, err := timeClaim(claims, claim)
 		if err != nil {
 			return expires, err
 		}
@@ -388,7 +388,7 @@ func (t *Tenant) caller(claims jwt.MapClaims) (entity.Caller, *entity.Error) {
 	if t.Audience != "" && !hasAudience(claims["aud"], t.Audience) {
 		return none, unauthorized("the token is for another audience")
 	}
-	user, _, err := text(claims, "sub")
+	user, _, err := stringClaim(claims, "sub")
 	if err != nil {
 		return none, err
 	}
@@ -398,7 +398,7 @@ func (t *Tenant) caller(claims jwt.MapClaims) (entity.Caller, *entity.Error) {
 	if entity.IsAssistant(user) {
 		return none, unauthorized("the token's claim sub begins with %q, which is reserved for assistants", entity.AssistantPrefix)
 	}
-	device, _, err := text(claims, "device")
+	device, _, err := stringClaim(claims, "device")
 	if err != nil {
 		return none, err
 	}
@@ -426,7 +426,7 @@ func hasAudience(aud any, want string) bool {
 // may have only a year; then the last day counts, because the person may be so young. The year
 // 0000 means that it is not known.
 func birthDate(claims jwt.MapClaims) (uint32, *entity.Error) {
-	date, ok, err := text(claims, "birthdate")
+	date, ok, err := stringClaim(claims, "birthdate")
 	if err != nil || !ok || date == "" || strings.HasPrefix(date, "0000") {
 		return 0, err
 	}
@@ -451,8 +451,8 @@ func phoneNumber(claims jwt.MapClaims) uint64 {
 	return digits
 }
 
-// text returns a claim, which must be a text, and reports whether the token has it.
-func text(claims jwt.MapClaims, name string) (string, bool, *entity.Error) {
+// stringClaim returns a claim, which must be a text, and reports whether the token has it.
+func stringClaim(claims jwt.MapClaims, name string) (string, bool, *entity.Error) {
 	c, ok := claims[name]
 	if !ok {
 		return "", false, nil
@@ -464,9 +464,9 @@ func text(claims jwt.MapClaims, name string) (string, bool, *entity.Error) {
 	return s, true, nil
 }
 
-// instant returns a claim, which must be a time in Unix seconds, and reports whether the
+// timeClaim returns a claim, which must be a time in Unix seconds, and reports whether the
 // token has it.
-func instant(claims jwt.MapClaims, name string) (time.Time, bool, *entity.Error) {
+func timeClaim(claims jwt.MapClaims, name string) (time.Time, bool, *entity.Error) {
 	c, ok := claims[name]
 	if !ok {
 		return time.Time{}, false, nil

@@ -24,8 +24,8 @@ import (
 // start is the current time at the beginning of each test.
 var start = time.Unix(1_800_000_000, 0)
 
-// A world has two tenants with keys of every type. Tenant alpha has an audience.
-type world struct {
+// A fixture has two tenants with keys of every type. Tenant alpha has an audience.
+type fixture struct {
 	now      time.Time
 	verifier *Verifier
 	policy   entity.Policy
@@ -45,36 +45,36 @@ var rsaKey = sync.OnceValue(func() *rsa.PrivateKey {
 	return key
 })
 
-func newWorld(t testing.TB) *world {
+func newFixture(t testing.TB) *fixture {
 	t.Helper()
 	policy, ok := entity.Profile("kaliu")
 	if !ok {
 		t.Fatal("no profile kaliu")
 	}
-	w := &world{now: start, policy: policy, secret: []byte(strings.Repeat("s3cret! ", 4)), rsa: rsaKey()}
-	for _, key := range []*ed25519.PrivateKey{&w.alpha, &w.beta, &w.named} {
+	fx := &fixture{now: start, policy: policy, secret: []byte(strings.Repeat("s3cret! ", 4)), rsa: rsaKey()}
+	for _, key := range []*ed25519.PrivateKey{&fx.alpha, &fx.beta, &fx.named} {
 		_, private, err := ed25519.GenerateKey(rand.Reader)
 		must(t, err)
 		*key = private
 	}
 	var err error
-	w.ec, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	fx.ec, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
 
-	secret, err := SecretKey(w.secret)
+	secret, err := SecretKey(fx.secret)
 	must(t, err)
-	rotated := OwnKey(w.named)
+	rotated := OwnKey(fx.named)
 	rotated.ID = "rotated"
-	r, err := publicKey("r", w.rsa.Public())
+	r, err := publicKey("r", fx.rsa.Public())
 	must(t, err)
-	e, err := publicKey("e", w.ec.Public())
+	e, err := publicKey("e", fx.ec.Public())
 	must(t, err)
-	w.verifier, err = NewVerifier([]Tenant{
-		{Name: "alpha", Number: 1, Audience: "kith", Keys: []Key{OwnKey(w.alpha), rotated, secret}, Policy: &w.policy},
-		{Name: "beta", Number: 2, Keys: []Key{OwnKey(w.beta), r, e}, Policy: &w.policy},
-	}, func() time.Time { return w.now })
+	fx.verifier, err = NewVerifier([]Tenant{
+		{Name: "alpha", Number: 1, Audience: "kith", Keys: []Key{OwnKey(fx.alpha), rotated, secret}, Policy: &fx.policy},
+		{Name: "beta", Number: 2, Keys: []Key{OwnKey(fx.beta), r, e}, Policy: &fx.policy},
+	}, func() time.Time { return fx.now })
 	must(t, err)
-	return w
+	return fx
 }
 
 func must(t testing.TB, err error) {
@@ -112,16 +112,16 @@ func sign(t testing.TB, method jwt.SigningMethod, key any, c jwt.MapClaims, head
 	return text
 }
 
-func (w *world) good(t testing.TB, changes ...any) string {
-	return sign(t, jwt.SigningMethodEdDSA, w.alpha, claims(changes...))
+func (fx *fixture) good(t testing.TB, changes ...any) string {
+	return sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims(changes...))
 }
 
 // If only the year is known, the person counts as being as young as possible.
 func TestATokenCanHaveABirthDate(t *testing.T) {
-	w := newWorld(t)
-	c := NewCache(w.verifier, 8)
+	fx := newFixture(t)
+	c := NewCache(fx.verifier, 8)
 	for date, want := range map[any]uint32{nil: 0, "": 0, "2001-05-31": 20010531, "2001": 20011231, "0000-05-31": 0, "0000": 0} {
-		token := w.good(t, "birthdate", date)
+		token := fx.good(t, "birthdate", date)
 		for range 2 { // The second time from the cache.
 			if _, lease, err := c.Verify(token); err != nil || lease.Born != want {
 				t.Errorf("%q: %d, %v, want %d", date, lease.Born, err, want)
@@ -129,15 +129,15 @@ func TestATokenCanHaveABirthDate(t *testing.T) {
 		}
 	}
 	for _, date := range []any{"2001-02-29", "31.05.2001", "today", 2001} {
-		if _, _, err := c.Verify(w.good(t, "birthdate", date)); err == nil || !strings.Contains(err.Msg, "birthdate") {
+		if _, _, err := c.Verify(fx.good(t, "birthdate", date)); err == nil || !strings.Contains(err.Msg, "birthdate") {
 			t.Errorf("%v: %v, want an error about birthdate", date, err)
 		}
 	}
 }
 
 func TestATokenCanHaveAVerifiedPhoneNumber(t *testing.T) {
-	w := newWorld(t)
-	c := NewCache(w.verifier, 8)
+	fx := newFixture(t)
+	c := NewCache(fx.verifier, 8)
 	for _, test := range []struct {
 		number, verified any
 		want             uint64
@@ -155,7 +155,7 @@ func TestATokenCanHaveAVerifiedPhoneNumber(t *testing.T) {
 		{"+", true, 0},
 		{4915112345678, true, 0},
 	} {
-		token := w.good(t, "phone_number", test.number, "phone_number_verified", test.verified)
+		token := fx.good(t, "phone_number", test.number, "phone_number_verified", test.verified)
 		for range 2 { // The second time from the cache.
 			if _, lease, err := c.Verify(token); err != nil || lease.Phone != test.want {
 				t.Errorf("%v, verified %v: %d, %v, want %d", test.number, test.verified, lease.Phone, err, test.want)
@@ -165,24 +165,24 @@ func TestATokenCanHaveAVerifiedPhoneNumber(t *testing.T) {
 }
 
 func TestTokensOfEachAlgorithmAreAccepted(t *testing.T) {
-	w := newWorld(t)
+	fx := newFixture(t)
 	beta := claims("tenant", "beta")
 	for name, token := range map[string]string{
-		"EdDSA":                  w.good(t),
-		"EdDSA with a key id":    sign(t, jwt.SigningMethodEdDSA, w.named, claims(), "kid", "rotated"),
-		"a key without an id":    sign(t, jwt.SigningMethodEdDSA, w.alpha, claims(), "kid", "as its issuer says"),
-		"HS256":                  sign(t, jwt.SigningMethodHS256, w.secret, claims()),
-		"RS256":                  sign(t, jwt.SigningMethodRS256, w.rsa, beta, "kid", "r"),
-		"RS256, the only one":    sign(t, jwt.SigningMethodRS256, w.rsa, beta),
-		"ES256":                  sign(t, jwt.SigningMethodES256, w.ec, beta, "kid", "e"),
-		"a list of audiences":    w.good(t, "aud", []string{"other", "kith"}),
-		"not before now":         w.good(t, "nbf", start.Unix()),
-		"a clock 20 s ahead":     w.good(t, "iat", start.Add(20*time.Second).Unix()),
-		"expired 20 s ago":       w.good(t, "exp", start.Add(-20*time.Second).Unix()),
-		"a fraction of a second": w.good(t, "exp", float64(start.Unix())+60.5),
-		"claims of the app":      w.good(t, "Sub", "bob", "roles", []string{"x"}, "TENANT", "beta"),
+		"EdDSA":                  fx.good(t),
+		"EdDSA with a key id":    sign(t, jwt.SigningMethodEdDSA, fx.named, claims(), "kid", "rotated"),
+		"a key without an id":    sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims(), "kid", "as its issuer says"),
+		"HS256":                  sign(t, jwt.SigningMethodHS256, fx.secret, claims()),
+		"RS256":                  sign(t, jwt.SigningMethodRS256, fx.rsa, beta, "kid", "r"),
+		"RS256, the only one":    sign(t, jwt.SigningMethodRS256, fx.rsa, beta),
+		"ES256":                  sign(t, jwt.SigningMethodES256, fx.ec, beta, "kid", "e"),
+		"a list of audiences":    fx.good(t, "aud", []string{"other", "kith"}),
+		"not before now":         fx.good(t, "nbf", start.Unix()),
+		"a clock 20 s ahead":     fx.good(t, "iat", start.Add(20*time.Second).Unix()),
+		"expired 20 s ago":       fx.good(t, "exp", start.Add(-20*time.Second).Unix()),
+		"a fraction of a second": fx.good(t, "exp", float64(start.Unix())+60.5),
+		"claims of the app":      fx.good(t, "Sub", "bob", "roles", []string{"x"}, "TENANT", "beta"),
 	} {
-		caller, lease, err := w.verifier.Verify(token)
+		caller, lease, err := fx.verifier.Verify(token)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -200,65 +200,65 @@ func TestTokensOfEachAlgorithmAreAccepted(t *testing.T) {
 // If the server's clock may be behind, valid tokens must still be accepted, and expired
 // ones must stay expired.
 func TestTokensAreValidIfTheClockMayBeBehind(t *testing.T) {
-	w := newWorld(t)
-	w.verifier.Latest = func() time.Time { return start.AddDate(0, 1, 0) }
+	fx := newFixture(t)
+	fx.verifier.Latest = func() time.Time { return start.AddDate(0, 1, 0) }
 	today := start.AddDate(0, 1, 0)
 	for name, c := range map[string]struct {
 		token string
 		valid bool
 	}{
-		"valid at the current time": {w.good(t), true},
-		"valid at the latest time":  {w.good(t, "iat", today.Unix(), "exp", today.Add(time.Hour).Unix()), true},
-		"expired at both":           {w.good(t, "exp", start.Add(-time.Hour).Unix()), false},
-		"not yet valid at either":   {w.good(t, "iat", today.Add(time.Hour).Unix(), "exp", today.Add(2*time.Hour).Unix()), false},
+		"valid at the current time": {fx.good(t), true},
+		"valid at the latest time":  {fx.good(t, "iat", today.Unix(), "exp", today.Add(time.Hour).Unix()), true},
+		"expired at both":           {fx.good(t, "exp", start.Add(-time.Hour).Unix()), false},
+		"not yet valid at either":   {fx.good(t, "iat", today.Add(time.Hour).Unix(), "exp", today.Add(2*time.Hour).Unix()), false},
 	} {
-		if _, _, err := w.verifier.Verify(c.token); (err == nil) != c.valid {
+		if _, _, err := fx.verifier.Verify(c.token); (err == nil) != c.valid {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
 func TestTheTenantOfATokenIsTheOneWhoseKeySignedIt(t *testing.T) {
-	w := newWorld(t)
-	token := sign(t, jwt.SigningMethodEdDSA, w.beta, claims("tenant", "beta"))
-	caller, _, err := w.verifier.Verify(token)
+	fx := newFixture(t)
+	token := sign(t, jwt.SigningMethodEdDSA, fx.beta, claims("tenant", "beta"))
+	caller, _, err := fx.verifier.Verify(token)
 	if err != nil || caller.Tenant != 2 {
 		t.Fatalf("caller = %+v, %v; want tenant 2", caller, err)
 	}
 	for _, forged := range []string{
-		sign(t, jwt.SigningMethodEdDSA, w.beta, claims()),
-		sign(t, jwt.SigningMethodEdDSA, w.alpha, claims("tenant", "beta")),
+		sign(t, jwt.SigningMethodEdDSA, fx.beta, claims()),
+		sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims("tenant", "beta")),
 	} {
-		if _, _, err := w.verifier.Verify(forged); err == nil || err.Msg != "the token's signature is not valid" {
+		if _, _, err := fx.verifier.Verify(forged); err == nil || err.Msg != "the token's signature is not valid" {
 			t.Errorf("a token of one tenant with the key of the other: %v", err)
 		}
 	}
 }
 
 func TestATokenMayLeaveOutTheOnlyTenant(t *testing.T) {
-	w := newWorld(t)
-	v, err := NewVerifier([]Tenant{{Name: "alpha", Number: 7, Keys: []Key{OwnKey(w.alpha)}, Policy: &w.policy}},
-		func() time.Time { return w.now })
+	fx := newFixture(t)
+	v, err := NewVerifier([]Tenant{{Name: "alpha", Number: 7, Keys: []Key{OwnKey(fx.alpha)}, Policy: &fx.policy}},
+		func() time.Time { return fx.now })
 	must(t, err)
-	caller, _, refused := v.Verify(w.good(t, "tenant", nil))
+	caller, _, refused := v.Verify(fx.good(t, "tenant", nil))
 	if refused != nil || caller.Tenant != 7 {
 		t.Errorf("caller = %+v, %v; want tenant 7", caller, refused)
 	}
 }
 
 func TestExpiredTokensHaveTheirOwnError(t *testing.T) {
-	w := newWorld(t)
-	token := w.good(t)
-	w.now = start.Add(time.Hour + entity.TokenLeeway.Of(&w.policy) - time.Second)
-	if _, _, err := w.verifier.Verify(token); err != nil {
+	fx := newFixture(t)
+	token := fx.good(t)
+	fx.now = start.Add(time.Hour + entity.TokenLeeway.Of(&fx.policy) - time.Second)
+	if _, _, err := fx.verifier.Verify(token); err != nil {
 		t.Errorf("within the leeway: %v", err)
 	}
-	w.now = start.Add(time.Hour + entity.TokenLeeway.Of(&w.policy))
-	if _, _, err := w.verifier.Verify(token); err != ErrExpired {
+	fx.now = start.Add(time.Hour + entity.TokenLeeway.Of(&fx.policy))
+	if _, _, err := fx.verifier.Verify(token); err != ErrExpired {
 		t.Errorf("after the leeway: %v, want ErrExpired", err)
 	}
 	forged := token[:len(token)-8] + "AAAAAAAA"
-	if _, _, err := w.verifier.Verify(forged); err == nil || err == ErrExpired {
+	if _, _, err := fx.verifier.Verify(forged); err == nil || err == ErrExpired {
 		t.Errorf("expired and forged: %v, want another error than ErrExpired", err)
 	}
 }
@@ -277,15 +277,15 @@ func raw(header, payload, signature string) string {
 }
 
 // badTokens returns invalid tokens. The keys of the map describe what is wrong with them.
-func badTokens(t testing.TB, w *world) map[string]string {
+func badTokens(t testing.TB, fx *fixture) map[string]string {
 	body := func(c jwt.MapClaims) string {
 		b, err := json.Marshal(c)
 		must(t, err)
 		return string(b)
 	}
-	good, ok := w.good(t), body(claims())
+	good, ok := fx.good(t), body(claims())
 	parts := strings.Split(good, ".")
-	other := sign(t, jwt.SigningMethodEdDSA, w.alpha, claims("sub", "bob"))
+	other := sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims("sub", "bob"))
 	const head = `{"alg":"EdDSA","typ":"JWT"}`
 	in := func(d time.Duration) int64 { return start.Add(d).Unix() }
 	bad := map[string]string{
@@ -318,8 +318,8 @@ func badTokens(t testing.TB, w *world) map[string]string {
 		"alg none, signed":           raw(`{"alg":"none"}`, ok, "s"),
 		"alg empty":                  raw(`{"alg":""}`, ok, ""),
 		"alg in lower case":          raw(`{"alg":"eddsa"}`, ok, "s"),
-		"alg HS512":                  sign(t, jwt.SigningMethodHS512, w.secret, claims()),
-		"alg PS256":                  sign(t, jwt.SigningMethodPS256, w.rsa, claims("tenant", "beta")),
+		"alg HS512":                  sign(t, jwt.SigningMethodHS512, fx.secret, claims()),
+		"alg PS256":                  sign(t, jwt.SigningMethodPS256, fx.rsa, claims("tenant", "beta")),
 		"payload is no JSON":         raw(head, "payload", "s"),
 		"payload is null":            raw(head, "null", "s"),
 		"payload is a list":          raw(head, "[]", "s"),
@@ -327,72 +327,72 @@ func badTokens(t testing.TB, w *world) map[string]string {
 		"payload is cut":             raw(head, ok[:len(ok)-1], "s"),
 		"an unknown secret":          sign(t, jwt.SigningMethodHS256, []byte(strings.Repeat("guess", 8)), claims()),
 		"the empty secret":           sign(t, jwt.SigningMethodHS256, []byte{}, claims()),
-		"HS256 with the public key":  sign(t, jwt.SigningMethodHS256, []byte(w.alpha.Public().(ed25519.PublicKey)), claims()),
-		"HS256 with the public PEM":  sign(t, jwt.SigningMethodHS256, publicPEM(t, w.alpha.Public()), claims()),
-		"HS256 with beta's RSA PEM":  sign(t, jwt.SigningMethodHS256, publicPEM(t, w.rsa.Public()), claims("tenant", "beta")),
-		"HS256 with the kid of RSA":  sign(t, jwt.SigningMethodHS256, publicPEM(t, w.rsa.Public()), claims("tenant", "beta"), "kid", "r"),
-		"kid of another algorithm":   sign(t, jwt.SigningMethodES256, w.ec, claims("tenant", "beta"), "kid", "r"),
-		"kid of another key":         sign(t, jwt.SigningMethodEdDSA, w.alpha, claims(), "kid", "rotated"),
+		"HS256 with the public key":  sign(t, jwt.SigningMethodHS256, []byte(fx.alpha.Public().(ed25519.PublicKey)), claims()),
+		"HS256 with the public PEM":  sign(t, jwt.SigningMethodHS256, publicPEM(t, fx.alpha.Public()), claims()),
+		"HS256 with beta's RSA PEM":  sign(t, jwt.SigningMethodHS256, publicPEM(t, fx.rsa.Public()), claims("tenant", "beta")),
+		"HS256 with the kid of RSA":  sign(t, jwt.SigningMethodHS256, publicPEM(t, fx.rsa.Public()), claims("tenant", "beta"), "kid", "r"),
+		"kid of another algorithm":   sign(t, jwt.SigningMethodES256, fx.ec, claims("tenant", "beta"), "kid", "r"),
+		"kid of another key":         sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims(), "kid", "rotated"),
 		"kid is a path":              sign(t, jwt.SigningMethodHS256, []byte{}, claims(), "kid", "../../../../dev/null"),
 		"kid is SQL":                 sign(t, jwt.SigningMethodHS256, []byte("x"), claims(), "kid", "' UNION SELECT 'x"),
-		"kid is a number":            sign(t, jwt.SigningMethodEdDSA, w.alpha, claims(), "kid", 1),
-		"kid is null":                sign(t, jwt.SigningMethodEdDSA, w.alpha, claims(), "kid", nil),
-		"kid is empty":               sign(t, jwt.SigningMethodEdDSA, w.alpha, claims(), "kid", ""),
-		"kid is long":                sign(t, jwt.SigningMethodEdDSA, w.alpha, claims(), "kid", strings.Repeat("k", maxKidBytes+1)),
+		"kid is a number":            sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims(), "kid", 1),
+		"kid is null":                sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims(), "kid", nil),
+		"kid is empty":               sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims(), "kid", ""),
+		"kid is long":                sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims(), "kid", strings.Repeat("k", maxKidBytes+1)),
 		"a key of its own (jwk)":     sign(t, jwt.SigningMethodHS256, []byte("mine"), claims(), "jwk", map[string]string{"kty": "oct", "k": "bWluZQ"}),
 		"a key elsewhere (jku)":      sign(t, jwt.SigningMethodHS256, []byte("mine"), claims(), "jku", "http://127.0.0.1/keys"),
-		"unknown extensions":         sign(t, jwt.SigningMethodEdDSA, w.alpha, claims(), "crit", []string{"b64"}, "b64", false),
-		"another tenant":             w.good(t, "tenant", "beta"),
-		"no tenant of ours":          w.good(t, "tenant", "gamma"),
-		"no tenant":                  w.good(t, "tenant", nil),
-		"tenant in capitals":         w.good(t, "tenant", "ALPHA"),
-		"tenant is a number":         w.good(t, "tenant", 1),
-		"tenant is empty":            w.good(t, "tenant", ""),
-		"no audience":                w.good(t, "aud", nil),
-		"another audience":           w.good(t, "aud", "elsewhere"),
-		"audiences without ours":     w.good(t, "aud", []string{"a", "b"}),
-		"audience is a number":       w.good(t, "aud", 1),
-		"audiences of numbers":       w.good(t, "aud", []int{1}),
-		"no expiry":                  w.good(t, "exp", nil),
-		"expired":                    w.good(t, "exp", in(-time.Minute)),
-		"expired in 1970":            w.good(t, "exp", 0),
-		"expiry is negative":         w.good(t, "exp", -1),
-		"expiry is text":             w.good(t, "exp", fmt.Sprint(in(time.Hour))),
-		"expiry is a list":           w.good(t, "exp", []int64{in(time.Hour)}),
-		"expiry is beyond time":      w.good(t, "exp", 1e300),
-		"expiry in milliseconds":     w.good(t, "exp", in(time.Hour)*1000),
-		"expires too late":           w.good(t, "exp", in(entity.TokenMaxTTL.Of(&w.policy)+time.Hour)),
-		"not valid yet":              w.good(t, "nbf", in(time.Minute)),
-		"issued in the future":       w.good(t, "iat", in(time.Minute)),
-		"not before is text":         w.good(t, "nbf", "now"),
-		"no user":                    w.good(t, "sub", nil),
-		"user is empty":              w.good(t, "sub", ""),
-		"user is a number":           w.good(t, "sub", 42),
-		"user is a list":             w.good(t, "sub", []string{"ann"}),
-		"user is long":               w.good(t, "sub", strings.Repeat("u", entity.MaxUserIDBytes+1)),
-		"user has a space":           w.good(t, "sub", "ann b"),
-		"user has a colon":           w.good(t, "sub", "u:ann"),
-		"user has a zero byte":       w.good(t, "sub", "ann\x00"),
-		"user has a newline":         w.good(t, "sub", "ann\n"),
-		"user cannot be seen":        w.good(t, "sub", "ann\u200b"),
-		"no device":                  w.good(t, "device", nil),
-		"device is empty":            w.good(t, "device", ""),
-		"device is a number":         w.good(t, "device", 1),
-		"device is long":             w.good(t, "device", strings.Repeat("d", entity.MaxDeviceBytes+1)),
-		"device has a control char.": w.good(t, "device", "phone\x1b[2J"),
+		"unknown extensions":         sign(t, jwt.SigningMethodEdDSA, fx.alpha, claims(), "crit", []string{"b64"}, "b64", false),
+		"another tenant":             fx.good(t, "tenant", "beta"),
+		"no tenant of ours":          fx.good(t, "tenant", "gamma"),
+		"no tenant":                  fx.good(t, "tenant", nil),
+		"tenant in capitals":         fx.good(t, "tenant", "ALPHA"),
+		"tenant is a number":         fx.good(t, "tenant", 1),
+		"tenant is empty":            fx.good(t, "tenant", ""),
+		"no audience":                fx.good(t, "aud", nil),
+		"another audience":           fx.good(t, "aud", "elsewhere"),
+		"audiences without ours":     fx.good(t, "aud", []string{"a", "b"}),
+		"audience is a number":       fx.good(t, "aud", 1),
+		"audiences of numbers":       fx.good(t, "aud", []int{1}),
+		"no expiry":                  fx.good(t, "exp", nil),
+		"expired":                    fx.good(t, "exp", in(-time.Minute)),
+		"expired in 1970":            fx.good(t, "exp", 0),
+		"expiry is negative":         fx.good(t, "exp", -1),
+		"expiry is text":             fx.good(t, "exp", fmt.Sprint(in(time.Hour))),
+		"expiry is a list":           fx.good(t, "exp", []int64{in(time.Hour)}),
+		"expiry is beyond time":      fx.good(t, "exp", 1e300),
+		"expiry in milliseconds":     fx.good(t, "exp", in(time.Hour)*1000),
+		"expires too late":           fx.good(t, "exp", in(entity.TokenMaxTTL.Of(&fx.policy)+time.Hour)),
+		"not valid yet":              fx.good(t, "nbf", in(time.Minute)),
+		"issued in the future":       fx.good(t, "iat", in(time.Minute)),
+		"not before is text":         fx.good(t, "nbf", "now"),
+		"no user":                    fx.good(t, "sub", nil),
+		"user is empty":              fx.good(t, "sub", ""),
+		"user is a number":           fx.good(t, "sub", 42),
+		"user is a list":             fx.good(t, "sub", []string{"ann"}),
+		"user is long":               fx.good(t, "sub", strings.Repeat("u", entity.MaxUserIDBytes+1)),
+		"user has a space":           fx.good(t, "sub", "ann b"),
+		"user has a colon":           fx.good(t, "sub", "u:ann"),
+		"user has a zero byte":       fx.good(t, "sub", "ann\x00"),
+		"user has a newline":         fx.good(t, "sub", "ann\n"),
+		"user cannot be seen":        fx.good(t, "sub", "ann\u200b"),
+		"no device":                  fx.good(t, "device", nil),
+		"device is empty":            fx.good(t, "device", ""),
+		"device is a number":         fx.good(t, "device", 1),
+		"device is long":             fx.good(t, "device", strings.Repeat("d", entity.MaxDeviceBytes+1)),
+		"device has a control char.": fx.good(t, "device", "phone\x1b[2J"),
 	}
 	return bad
 }
 
 func TestBadTokensAreRefusedWithASentence(t *testing.T) {
-	w := newWorld(t)
-	bad := badTokens(t, w)
+	fx := newFixture(t)
+	bad := badTokens(t, fx)
 	if len(bad) < 50 {
 		t.Errorf("%d bad tokens, want at least 50", len(bad))
 	}
-	cache := NewCache(w.verifier, 8)
+	cache := NewCache(fx.verifier, 8)
 	for name, token := range bad {
-		for _, verify := range []func(string) (entity.Caller, Lease, *entity.Error){w.verifier.Verify, cache.Verify} {
+		for _, verify := range []func(string) (entity.Caller, Lease, *entity.Error){fx.verifier.Verify, cache.Verify} {
 			caller, lease, err := verify(token)
 			if err == nil {
 				t.Errorf("%s: accepted as %+v", name, caller)
@@ -420,8 +420,8 @@ func TestBadTokensAreRefusedWithASentence(t *testing.T) {
 }
 
 func TestErrorsSayWhatIsWrong(t *testing.T) {
-	w := newWorld(t)
-	bad := badTokens(t, w)
+	fx := newFixture(t)
+	bad := badTokens(t, fx)
 	for name, want := range map[string]string{
 		"empty":                    "there is no token",
 		"alg none":                 "the token's signature is not valid",
@@ -438,22 +438,22 @@ func TestErrorsSayWhatIsWrong(t *testing.T) {
 		"kid of another algorithm": "the token's algorithm is not the algorithm of its key",
 		"unknown extensions":       "the token requires extensions (crit) that this server does not support",
 	} {
-		if _, _, err := w.verifier.Verify(bad[name]); err == nil || err.Msg != want {
+		if _, _, err := fx.verifier.Verify(bad[name]); err == nil || err.Msg != want {
 			t.Errorf("%s: %v\nwant %s", name, err, want)
 		}
 	}
 }
 
 func TestAmbiguousOrUnusableKeysAreRefused(t *testing.T) {
-	w := newWorld(t)
-	own, named := OwnKey(w.alpha), OwnKey(w.named)
+	fx := newFixture(t)
+	own, named := OwnKey(fx.alpha), OwnKey(fx.named)
 	named.ID = "k"
 	confused := own
 	confused.Algorithm = HS256
 	for name, tenants := range map[string][]Tenant{
 		"no keys":                {{Name: "a"}},
 		"the zero key":           {{Name: "a", Keys: []Key{{}}}},
-		"two without an id":      {{Name: "a", Keys: []Key{own, OwnKey(w.named)}}},
+		"two without an id":      {{Name: "a", Keys: []Key{own, OwnKey(fx.named)}}},
 		"two of one id":          {{Name: "a", Keys: []Key{named, named}}},
 		"a public key for HS256": {{Name: "a", Keys: []Key{confused}}},
 		"a tenant twice":         {{Name: "a", Keys: []Key{own}}, {Name: "a", Keys: []Key{own}}},
@@ -466,12 +466,12 @@ func TestAmbiguousOrUnusableKeysAreRefused(t *testing.T) {
 
 // FuzzVerify checks that Verify does not panic and accepts only signed tokens.
 func FuzzVerify(f *testing.F) {
-	w := newWorld(f)
-	for _, token := range badTokens(f, w) {
+	fx := newFixture(f)
+	for _, token := range badTokens(f, fx) {
 		f.Add(token)
 	}
 	f.Fuzz(func(t *testing.T, token string) {
-		if caller, _, err := w.verifier.Verify(token); err == nil {
+		if caller, _, err := fx.verifier.Verify(token); err == nil {
 			t.Errorf("accepted as %+v", caller)
 		} else if err.Code != entity.Unauthorized {
 			t.Errorf("code = %v, want unauthorized", err.Code)
@@ -484,14 +484,14 @@ func BenchmarkVerifyHS256(b *testing.B) { benchmarkVerify(b, true, false) }
 func BenchmarkCached(b *testing.B)      { benchmarkVerify(b, false, true) }
 
 func benchmarkVerify(b *testing.B, secret, cached bool) {
-	w := newWorld(b)
-	token := w.good(b)
+	fx := newFixture(b)
+	token := fx.good(b)
 	if secret {
-		token = sign(b, jwt.SigningMethodHS256, w.secret, claims())
+		token = sign(b, jwt.SigningMethodHS256, fx.secret, claims())
 	}
-	verify := w.verifier.Verify
+	verify := fx.verifier.Verify
 	if cached {
-		verify = NewCache(w.verifier, CacheTokens).Verify
+		verify = NewCache(fx.verifier, DefaultCacheSize).Verify
 	}
 	b.ReportAllocs()
 	for b.Loop() {

@@ -51,7 +51,7 @@ func (s *Source) issue(ctx context.Context, o order) ([]byte, error) {
 		return nil, fmt.Errorf("order: %w", err)
 	}
 	for _, at := range placed.AuthzURLs {
-		if err := s.prove(ctx, client, o.domain, at); err != nil {
+		if err := s.authorize(ctx, client, o.domain, at); err != nil {
 			return nil, err
 		}
 	}
@@ -76,8 +76,8 @@ func (s *Source) issue(ctx context.Context, o order) ([]byte, error) {
 	return text, nil
 }
 
-// prove proves to an ACME server that a domain leads to this server.
-func (s *Source) prove(ctx context.Context, client *acme.Client, domain, at string) error {
+// authorize proves to an ACME server that a domain leads to this server.
+func (s *Source) authorize(ctx context.Context, client *acme.Client, domain, at string) error {
 	authorization, err := client.GetAuthorization(ctx, at)
 	if err != nil {
 		return fmt.Errorf("get the authorization: %w", err)
@@ -93,8 +93,8 @@ func (s *Source) prove(ctx context.Context, client *acme.Client, domain, at stri
 	if err != nil {
 		return fmt.Errorf("make a proof: %w", err)
 	}
-	s.proofs.Store(domain, &proof)
-	defer s.proofs.Delete(domain)
+	s.challenges.Store(domain, &proof)
+	defer s.challenges.Delete(domain)
 	if _, err := client.Accept(ctx, authorization.Challenges[i]); err != nil {
 		return fmt.Errorf("offer the proof: %w", err)
 	}

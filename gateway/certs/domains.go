@@ -16,9 +16,9 @@ import (
 	"kith/storage/keyfile"
 )
 
-// waits are the delays after each failed order; the last one is repeated. Let's Encrypt
+// retryDelays are the delays after each failed order; the last one is repeated. Let's Encrypt
 // allows five failed validations of a name per hour.
-var waits = []time.Duration{time.Minute, 5 * time.Minute, 20 * time.Minute, time.Hour}
+var retryDelays = []time.Duration{time.Minute, 5 * time.Minute, 20 * time.Minute, time.Hour}
 
 // folder returns the folder for the certificates of one ACME server. Each server has
 // its own, so that a certificate for tests does not replace a real one.
@@ -30,16 +30,16 @@ func (s *Source) folder(c Config) string {
 	return filepath.Join(s.deps.Dir, u.Host)
 }
 
-// keptPath returns the file that stores the certificate of a domain and its key.
-func (s *Source) keptPath(c Config, domain string) string {
+// storedPath returns the file that stores the certificate of a domain and its key.
+func (s *Source) storedPath(c Config, domain string) string {
 	return filepath.Join(s.folder(c), domain+".pem")
 }
 
-// beginDomains loads the stored certificates. Until the first certificate is issued, it
+// loadDomains loads the stored certificates. Until the first certificate is issued, it
 // uses a self-signed one, so that clients that accept any certificate can connect:
 // health checks, and commands on this machine.
-func (s *Source) beginDomains() error {
-	cert, key, err := SelfSigned(standInLife)
+func (s *Source) loadDomains() error {
+	cert, key, err := SelfSigned(placeholderTTL)
 	if err != nil {
 		return err
 	}
@@ -47,27 +47,27 @@ func (s *Source) beginDomains() error {
 	if err != nil {
 		return fmt.Errorf("make a certificate: %w", err)
 	}
-	s.shown.Store(&shown{first: &standIn})
-	s.readKept()
+	s.current.Store(&certSet{first: &standIn})
+	s.readStored()
 	return nil
 }
 
-// readKept reads the stored certificates of the domains that have none in memory. The caller
+// readStored reads the stored certificates of the domains that have none in memory. The caller
 // holds mu, or no other goroutine has s yet.
-func (s *Source) readKept() {
+func (s *Source) readStored() {
 	for _, domain := range s.config.Domains {
-		if h := s.holdings[domain]; h != nil && h.cert != nil {
+		if m := s.managed[domain]; m != nil && m.cert != nil {
 			continue
 		}
-		h := &holding{from: s.config.ACMEDirectory}
-		s.holdings[domain] = h
-		path := s.keptPath(s.config, domain)
+		m := &managedCert{from: s.config.ACMEDirectory}
+		s.managed[domain] = m
+		path := s.storedPath(s.config, domain)
 		text, err := keyfile.ReadPrivate(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err == nil {
-			h.cert, err = pairOf(text, domain)
+			m.cert, err = pairOf(text, domain)
 		}
 		if err != nil {
 			s.deps.Log.Error("a stored certificate cannot be read; another is ordered", "domain", domain, "file", path, "error", err)
@@ -98,15 +98,15 @@ func (s *Source) due() []order {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.config.Domains) == 0 {
-		s.lookAtFiles()
+		s.pollFiles()
 		return nil
 	}
 	var orders []order
 	now := s.deps.Now()
 	for _, domain := range s.config.Domains {
-		h := s.holdings[domain]
-		wanted := h.cert == nil || h.from != s.config.ACMEDirectory || now.After(renewal(h.cert))
-		if wanted && !now.Before(h.again) {
+		m := s.managed[domain]
+		wanted := m.cert == nil || m.from != s.config.ACMEDirectory || now.After(renewal(m.cert))
+		if wanted && !now.Before(m.retryAt) {
 			orders = append(orders, order{s.config, domain})
 		}
 	}
@@ -128,26 +128,26 @@ func (s *Source) renew(ctx context.Context, o order) {
 		cert, err = pairOf(text, o.domain)
 	}
 	if err == nil {
-		if err := keyfile.Replace(s.keptPath(o.config, o.domain), text); err != nil {
+		if err := keyfile.Replace(s.storedPath(o.config, o.domain), text); err != nil {
 			s.deps.Log.Error("a certificate cannot be stored; another will be ordered at the next start", "domain", o.domain, "error", err)
 		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	h := s.holdings[o.domain]
+	m := s.managed[o.domain]
 	switch {
-	case h == nil: // The configuration has changed from domains to files.
+	case m == nil: // The configuration has changed from domains to files.
 		return
 	case err != nil && ctx.Err() != nil:
 		return // The server is shutting down. It orders again at the next start.
 	case err != nil:
 		why, do := explain(err)
-		wait := waits[min(h.tries, len(waits)-1)]
-		h.failure, h.tries, h.again = fmt.Errorf("%s: %s", why, do), h.tries+1, s.deps.Now().Add(wait)
+		wait := retryDelays[min(m.tries, len(retryDelays)-1)]
+		m.failure, m.tries, m.retryAt = fmt.Errorf("%s: %s", why, do), m.tries+1, s.deps.Now().Add(wait)
 		s.deps.Log.Error("a certificate could not be ordered", "domain", o.domain, "error", why, "do", do, "again_in", wait)
 		return
 	}
-	s.holdings[o.domain] = &holding{cert: cert, from: o.config.ACMEDirectory}
+	s.managed[o.domain] = &managedCert{cert: cert, from: o.config.ACMEDirectory}
 	s.publish()
 	s.deps.Log.Info("a certificate was issued", "domain", o.domain, "ends", cert.Leaf.NotAfter)
 }

@@ -17,10 +17,10 @@ const nowhere = "https://127.0.0.1:1/directory"
 // A health check accepts any certificate. It must succeed while the server waits for its
 // first one.
 func TestAServerIsReachableBeforeItsFirstCertificate(t *testing.T) {
-	log := &logged{}
+	log := &logBuffer{}
 	s, err := certs.New(certs.Config{Domains: []string{"a.example"}, ACMEDirectory: nowhere}, certs.Deps{Dir: t.TempDir(), Log: log.logger()})
 	must(t, err)
-	if got := shownTo(t, s, "a.example"); got != "localhost" {
+	if got := servedName(t, s, "a.example"); got != "localhost" {
 		t.Errorf("%s is shown", got)
 	}
 	if err := s.Warning(); err == nil || !strings.Contains(err.Error(), "there is no certificate yet (a.example): it is being ordered") {
@@ -38,7 +38,7 @@ func TestAServerIsReachableBeforeItsFirstCertificate(t *testing.T) {
 
 // A stored certificate is used from the start, unless it is for another domain or unreadable.
 func TestAStoredCertificateIsUsedAfterARestart(t *testing.T) {
-	dir, log := t.TempDir(), &logged{}
+	dir, log := t.TempDir(), &logBuffer{}
 	kept := filepath.Join(dir, "127.0.0.1:1")
 	must(t, os.Mkdir(kept, 0o700))
 	for domain, name := range map[string]string{"a.example": "a.example", "b.example": "elsewhere.example"} {
@@ -50,7 +50,7 @@ func TestAStoredCertificateIsUsedAfterARestart(t *testing.T) {
 	s, err := certs.New(config, certs.Deps{Dir: dir, Log: log.logger()})
 	must(t, err)
 	for _, domain := range config.Domains {
-		if got := shownTo(t, s, domain); got != "a.example" {
+		if got := servedName(t, s, domain); got != "a.example" {
 			t.Errorf("%s is shown for %s", got, domain)
 		}
 	}
@@ -67,16 +67,16 @@ func TestTheOldCertificateStaysInUseWhenItsSourceChanges(t *testing.T) {
 	s, err := certs.New(files, certs.Deps{Dir: t.TempDir()})
 	must(t, err)
 	s.Reload(certs.Config{Domains: []string{"a.example"}, ACMEDirectory: nowhere})
-	if got := shownTo(t, s, "a.example"); got != "a.example" || s.Warning() == nil {
+	if got := servedName(t, s, "a.example"); got != "a.example" || s.Warning() == nil {
 		t.Errorf("%s is shown, and the warning is %v", got, s.Warning())
 	}
 	s.Reload(newFiles(t))
-	if got := shownTo(t, s, "a.example"); got != "a.example" || s.Warning() != nil {
+	if got := servedName(t, s, "a.example"); got != "a.example" || s.Warning() != nil {
 		t.Errorf("%s is shown, and the warning is %v", got, s.Warning())
 	}
 	goodPair(t, "b.example").write(t, files)
 	s.Reload(files)
-	if got := shownTo(t, s, "a.example"); got != "b.example" {
+	if got := servedName(t, s, "a.example"); got != "b.example" {
 		t.Errorf("%s is shown", got)
 	}
 }

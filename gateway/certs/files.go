@@ -14,22 +14,22 @@ import (
 // readFiles reads the certificate from the configured files. An expired certificate does not
 // replace another one. The caller holds mu, or no other goroutine has s yet.
 func (s *Source) readFiles() error {
-	s.read = stampOf(s.config)
+	s.read = revisionOf(s.config)
 	cert, err := readPair(s.config)
 	if err != nil {
 		return err
 	}
-	if err := outOfTime(cert, s.deps.Now()); err != nil {
+	if err := checkValidity(cert, s.deps.Now()); err != nil {
 		err = fmt.Errorf("tls.cert: %s: %w", s.config.Cert, err)
-		if s.shown.Load().first != nil {
+		if s.current.Load().first != nil {
 			return err
 		}
 		s.deps.Log.Error("the certificate is not valid now, but it is used because there is no other", "error", err)
 	}
-	if alone(cert) {
-		s.deps.Log.Warn(aloneAdvice)
+	if lacksIssuer(cert) {
+		s.deps.Log.Warn(missingIssuerAdvice)
 	}
-	s.holdings = map[string]*holding{"": {cert: cert}}
+	s.managed = map[string]*managedCert{"": {cert: cert}}
 	return nil
 }
 
@@ -39,21 +39,21 @@ func (s *Source) replaceFiles() {
 	err := s.readFiles()
 	if err == nil {
 		s.publish()
-		s.deps.Log.Info("the certificate was read again", "ends", s.holdings[""].cert.Leaf.NotAfter)
+		s.deps.Log.Info("the certificate was read again", "ends", s.managed[""].cert.Leaf.NotAfter)
 		return
 	}
 	s.deps.Log.Error("the certificate files cannot be used; the previous certificate stays in use", "error", err)
-	if s.holdings[""] == nil { // The configuration has changed from domains to files.
-		s.holdings = map[string]*holding{"": {cert: s.shown.Load().first}}
+	if s.managed[""] == nil { // The configuration has changed from domains to files.
+		s.managed = map[string]*managedCert{"": {cert: s.current.Load().first}}
 	}
-	s.holdings[""].failure = err
+	s.managed[""].failure = err
 }
 
-// lookAtFiles reads the files again when they have changed and are no longer being
+// pollFiles reads the files again when they have changed and are no longer being
 // written, which means that they are the same as at the previous check. The caller
 // holds mu.
-func (s *Source) lookAtFiles() {
-	now := stampOf(s.config)
+func (s *Source) pollFiles() {
+	now := revisionOf(s.config)
 	if now != s.read && now == s.found {
 		s.replaceFiles()
 	}
@@ -87,8 +87,8 @@ func readPair(c Config) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// outOfTime returns an error if a certificate has expired or is not valid yet.
-func outOfTime(cert *tls.Certificate, now time.Time) error {
+// checkValidity returns an error if a certificate has expired or is not valid yet.
+func checkValidity(cert *tls.Certificate, now time.Time) error {
 	switch {
 	case now.After(cert.Leaf.NotAfter):
 		return fmt.Errorf("it expired on %s, and clients refuse it: renew it", minute(cert.Leaf.NotAfter))
@@ -100,13 +100,13 @@ func outOfTime(cert *tls.Certificate, now time.Time) error {
 
 func minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }
 
-const aloneAdvice = "tls.cert has only the server's certificate, which many clients refuse without its issuer's: " +
+const missingIssuerAdvice = "tls.cert has only the server's certificate, which many clients refuse without its issuer's: " +
 	"add the issuer's certificate after it, or set the file that has both (certbot: fullchain.pem)"
 
-// alone reports whether the issuer's certificate is missing: the file has only one
+// lacksIssuer reports whether the issuer's certificate is missing: the file has only one
 // certificate, and that one names an address from which its issuer's could be
 // downloaded.
-func alone(cert *tls.Certificate) bool {
+func lacksIssuer(cert *tls.Certificate) bool {
 	return len(cert.Certificate) == 1 && len(cert.Leaf.IssuingCertificateURL) > 0
 }
 
@@ -124,19 +124,19 @@ func (c Config) Check(now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if err := outOfTime(cert, now); err != nil {
+	if err := checkValidity(cert, now); err != nil {
 		return fmt.Errorf("tls.cert: %s: %w", c.Cert, err)
 	}
-	if alone(cert) {
-		return errors.New(aloneAdvice)
+	if lacksIssuer(cert) {
+		return errors.New(missingIssuerAdvice)
 	}
 	return nil
 }
 
-// A stamp changes when the files of a configuration change.
-type stamp string
+// A fileRevision changes when the files of a configuration change.
+type fileRevision string
 
-func stampOf(c Config) stamp {
+func revisionOf(c Config) fileRevision {
 	var b strings.Builder
 	for _, path := range []string{c.Cert, c.Key} {
 		if info, err := os.Stat(path); err != nil {
@@ -145,5 +145,5 @@ func stampOf(c Config) stamp {
 			fmt.Fprintln(&b, path, info.Size(), info.ModTime().UnixNano())
 		}
 	}
-	return stamp(b.String())
+	return fileRevision(b.String())
 }

@@ -18,7 +18,7 @@ import (
 // the log says why.
 func TestFilesThatChangeAreReadAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		files, log := newFiles(t), &logged{}
+		files, log := newFiles(t), &logBuffer{}
 		goodPair(t, "first.example").write(t, files)
 		s, err := certs.New(files, certs.Deps{Log: log.logger()})
 		must(t, err)
@@ -51,19 +51,19 @@ func TestFilesThatChangeAreReadAgain(t *testing.T) {
 		} {
 			c.pair.write(t, files)
 			look()
-			got, text := shownTo(t, s, ""), log.take()
+			got, text := servedName(t, s, ""), log.take()
 			if got != "first.example" || strings.Count(text, "\n") != 1 || !strings.Contains(text, "the previous certificate stays in use") || !strings.Contains(text, c.want) {
 				t.Errorf("%s: %s is shown, and the log says\n%swant one line with %q", c.name, got, text, c.want)
 			}
 		}
 		must(t, os.Remove(files.Key))
 		look()
-		if got, text := shownTo(t, s, ""), log.take(); got != "first.example" || !strings.Contains(text, "no such file") {
+		if got, text := servedName(t, s, ""), log.take(); got != "first.example" || !strings.Contains(text, "no such file") {
 			t.Errorf("without a file %s is shown, and the log says %s", got, text)
 		}
 		next.write(t, files)
 		look()
-		if got := shownTo(t, s, ""); got != "second.example" {
+		if got := servedName(t, s, ""); got != "second.example" {
 			t.Errorf("%s is shown, and the log says %s", got, log.take())
 		}
 	})
@@ -73,7 +73,7 @@ func TestFilesThatChangeAreReadAgain(t *testing.T) {
 // file is logged.
 func TestFilesThatAreBeingWrittenAreNotRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		files, log := newFiles(t), &logged{}
+		files, log := newFiles(t), &logBuffer{}
 		goodPair(t, "first.example").write(t, files)
 		s, err := certs.New(files, certs.Deps{Log: log.logger()})
 		must(t, err)
@@ -87,7 +87,7 @@ func TestFilesThatAreBeingWrittenAreNotRead(t *testing.T) {
 		next.write(t, files)
 		time.Sleep(30 * time.Second)
 		synctest.Wait()
-		if got, text := shownTo(t, s, ""), log.take(); got != "second.example" || strings.Contains(text, "ERROR") {
+		if got, text := servedName(t, s, ""), log.take(); got != "second.example" || strings.Contains(text, "ERROR") {
 			t.Errorf("%s is shown, and the log says %s", got, text)
 		}
 	})
@@ -95,7 +95,7 @@ func TestFilesThatAreBeingWrittenAreNotRead(t *testing.T) {
 
 // After a restart with an expired certificate the server still runs, as it did before.
 func TestAnExpiredCertificateIsUsedIfThereIsNoOther(t *testing.T) {
-	files, log, metrics := newFiles(t), &logged{}, prometheus.NewRegistry()
+	files, log, metrics := newFiles(t), &logBuffer{}, prometheus.NewRegistry()
 	ended := time.Now().Add(-time.Minute).Truncate(time.Second)
 	newPair(t, "first.example", newKey(t), ended).write(t, files)
 	s, err := certs.New(files, certs.Deps{Log: log.logger(), Metrics: metrics})
@@ -117,7 +117,7 @@ func TestAnExpiredCertificateIsUsedIfThereIsNoOther(t *testing.T) {
 
 	goodPair(t, "second.example").write(t, files)
 	s.Reload(files)
-	if got := shownTo(t, s, ""); got != "second.example" || s.Warning() != nil {
+	if got := servedName(t, s, ""); got != "second.example" || s.Warning() != nil {
 		t.Errorf("%s is shown, and the warning is %v", got, s.Warning())
 	}
 }
@@ -139,7 +139,7 @@ func TestACertificateThatExpiresSoonIsAWarning(t *testing.T) {
 // Certbot writes cert.pem, which lacks the issuer's certificate, next to fullchain.pem.
 // Browsers accept the wrong file, but apps do not.
 func TestACertificateWithoutItsIssuerIsAWarning(t *testing.T) {
-	files, log := newFiles(t), &logged{}
+	files, log := newFiles(t), &logBuffer{}
 	newPair(t, "chat.example.com", newKey(t), time.Now().Add(time.Hour), func(c *x509.Certificate) {
 		c.IssuingCertificateURL = []string{"http://ca.example/issuer"}
 	}).write(t, files)
@@ -161,12 +161,12 @@ func TestAReloadTakesOtherFiles(t *testing.T) {
 	s, err := certs.New(files, certs.Deps{})
 	must(t, err)
 	s.Reload(other)
-	if got := shownTo(t, s, ""); got != "first.example" {
+	if got := servedName(t, s, ""); got != "first.example" {
 		t.Errorf("without files %s is shown", got)
 	}
 	goodPair(t, "second.example").write(t, other)
 	s.Reload(other)
-	if got := shownTo(t, s, ""); got != "second.example" {
+	if got := servedName(t, s, ""); got != "second.example" {
 		t.Errorf("%s is shown", got)
 	}
 }

@@ -18,28 +18,28 @@ func (s *Source) Warning() error {
 		return nil
 	}
 	for _, name := range s.names() {
-		h := s.holdings[name]
-		if h.cert != nil && s.deps.Now().Before(soon(h.cert)) {
+		m := s.managed[name]
+		if m.cert != nil && s.deps.Now().Before(warnAt(m.cert)) {
 			continue
 		}
 		why := "it is being ordered"
 		switch {
-		case h.failure != nil:
-			why = h.failure.Error()
+		case m.failure != nil:
+			why = m.failure.Error()
 		case name == "":
 			why = "put a new one into the files of tls.cert and tls.key"
 		}
-		if h.cert == nil {
+		if m.cert == nil {
 			return fmt.Errorf("there is no certificate yet (%s): %s", name, why)
 		}
-		return fmt.Errorf("a certificate expires on %s (%s): %s", minute(h.cert.Leaf.NotAfter), strings.Join(h.cert.Leaf.DNSNames, ", "), why)
+		return fmt.Errorf("a certificate expires on %s (%s): %s", minute(m.cert.Leaf.NotAfter), strings.Join(m.cert.Leaf.DNSNames, ", "), why)
 	}
 	return nil
 }
 
-// soon returns when to warn that a certificate expires: two weeks before, or when a
+// warnAt returns when to warn that a certificate expires: two weeks before, or when a
 // sixth of its lifetime is left if that is later. By then it should have been renewed.
-func soon(cert *tls.Certificate) time.Time {
+func warnAt(cert *tls.Certificate) time.Time {
 	const most = 14 * 24 * time.Hour
 	return cert.Leaf.NotAfter.Add(-min(most, cert.Leaf.NotAfter.Sub(cert.Leaf.NotBefore)/6))
 }
@@ -54,7 +54,7 @@ func (s *Source) expiry() prometheus.Collector {
 		defer s.mu.Unlock()
 		var first time.Time
 		for _, name := range s.names() {
-			cert := s.holdings[name].cert
+			cert := s.managed[name].cert
 			if cert == nil {
 				return 0
 			}

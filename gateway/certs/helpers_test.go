@@ -73,31 +73,31 @@ func (p pair) write(t *testing.T, to certs.Config) {
 	must(t, os.WriteFile(to.Key, p.key, 0o600))
 }
 
-// A logged is a log that a test can read while it is written.
-type logged struct {
+// A logBuffer is a log that a test can read while it is written.
+type logBuffer struct {
 	mu   sync.Mutex // guards the fields below
 	text bytes.Buffer
 }
 
-func (l *logged) Write(b []byte) (int, error) {
+func (l *logBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(b)
 }
 
 // take returns what was logged since the last call.
-func (l *logged) take() string {
+func (l *logBuffer) take() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	defer l.text.Reset()
 	return l.text.String()
 }
 
-func (l *logged) logger() *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
+func (l *logBuffer) logger() *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
 
-// shownTo returns the name in the certificate that a client gets if it requests the given
+// servedName returns the name in the certificate that a client gets if it requests the given
 // name.
-func shownTo(t *testing.T, s *certs.Source, name string) string {
+func servedName(t *testing.T, s *certs.Source, name string) string {
 	t.Helper()
 	cert, err := s.Config().GetCertificate(&tls.ClientHelloInfo{ServerName: name})
 	must(t, err)

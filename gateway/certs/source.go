@@ -25,40 +25,40 @@ type Deps struct {
 	Metrics prometheus.Registerer
 }
 
-// lookEvery is how often Run checks whether files have changed or a certificate has to
+// pollInterval is how often Run checks whether files have changed or a certificate has to
 // be renewed. 10 s: a check costs two system calls, and a new certificate is used soon
 // enough.
-const lookEvery = 10 * time.Second
+const pollInterval = 10 * time.Second
 
-// standInLife is the lifetime of the self-signed certificate that is used until the
+// placeholderTTL is the lifetime of the self-signed certificate that is used until the
 // first one is issued. 10 years: clients do not trust it anyway.
-const standInLife = 10 * 365 * 24 * time.Hour
+const placeholderTTL = 10 * 365 * 24 * time.Hour
 
 // A Source holds the certificates of a server. It is safe for concurrent use.
 type Source struct {
-	deps   Deps
-	tls    *tls.Config
-	shown  atomic.Pointer[shown]
-	proofs sync.Map      // by domain: the *tls.Certificate that answers an ACME challenge
-	wake   chan struct{} // wakes Run, which then checks at once
+	deps       Deps
+	tls        *tls.Config
+	current    atomic.Pointer[certSet]
+	challenges sync.Map      // by domain: the *tls.Certificate that answers an ACME challenge
+	wake       chan struct{} // wakes Run, which then checks at once
 
 	mu          sync.Mutex // guards the fields below
 	config      Config
-	holdings    map[string]*holding // by domain; the certificate from files has the name ""
-	read, found stamp               // of the files that were read last, and of the files at the last check
+	managed     map[string]*managedCert // by domain; the certificate from files has the name ""
+	read, found fileRevision            // of the files that were read last, and of the files at the last check
 }
 
-// A holding is one certificate and the state of its renewal.
-type holding struct {
+// A managedCert is one certificate and the state of its renewal.
+type managedCert struct {
 	cert    *tls.Certificate // nil if there is none yet
 	from    string           // ACMEDirectory of the configuration that it was ordered with
 	failure error            // why the last attempt to replace it failed; nil if it did not
 	tries   int              // failed orders since the last success
-	again   time.Time        // when to order again
+	retryAt time.Time        // when to order again
 }
 
-// shown holds the certificates that clients get. It never changes once it is stored.
-type shown struct {
+// certSet holds the certificates that clients get. It never changes once it is stored.
+type certSet struct {
 	byName map[string]*tls.Certificate
 	first  *tls.Certificate // for clients that send no server name or an unknown one
 }
@@ -75,8 +75,8 @@ func New(config Config, deps Deps) (*Source, error) {
 	if deps.Metrics == nil {
 		deps.Metrics = prometheus.NewRegistry()
 	}
-	s := &Source{deps: deps, config: config, holdings: map[string]*holding{}, wake: make(chan struct{}, 1)}
-	s.shown.Store(&shown{})
+	s := &Source{deps: deps, config: config, managed: map[string]*managedCert{}, wake: make(chan struct{}, 1)}
+	s.current.Store(&certSet{})
 	if !config.Set() {
 		return s, nil
 	}
@@ -85,7 +85,7 @@ func New(config Config, deps Deps) (*Source, error) {
 	}
 	begin := s.readFiles
 	if len(config.Domains) > 0 {
-		begin = s.beginDomains
+		begin = s.loadDomains
 	}
 	if err := begin(); err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func (s *Source) Run(ctx context.Context) {
 	if s.tls == nil {
 		return
 	}
-	look := time.NewTicker(lookEvery)
+	look := time.NewTicker(pollInterval)
 	defer look.Stop()
 	for {
 		for _, order := range s.due() {
@@ -147,9 +147,9 @@ func (s *Source) Reload(config Config) {
 		s.replaceFiles()
 		return
 	}
-	s.readKept()
-	for _, h := range s.holdings {
-		h.again = time.Time{}
+	s.readStored()
+	for _, m := range s.managed {
+		m.retryAt = time.Time{}
 	}
 	s.publish()
 	select {
@@ -170,31 +170,31 @@ func (s *Source) names() []string {
 // publish makes the current certificates the ones that clients get. The caller holds
 // mu.
 func (s *Source) publish() {
-	next := shown{byName: map[string]*tls.Certificate{}}
+	next := certSet{byName: map[string]*tls.Certificate{}}
 	for _, name := range s.names() {
-		if h := s.holdings[name]; h != nil && h.cert != nil {
-			next.byName[name] = h.cert
+		if m := s.managed[name]; m != nil && m.cert != nil {
+			next.byName[name] = m.cert
 			if next.first == nil {
-				next.first = h.cert
+				next.first = m.cert
 			}
 		}
 	}
 	if next.first == nil { // No domain has one yet.
-		next.first = s.shown.Load().first
+		next.first = s.current.Load().first
 	}
-	s.shown.Store(&next)
+	s.current.Store(&next)
 }
 
 // certificate returns the certificate for a client's handshake.
 func (s *Source) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	name := strings.ToLower(hello.ServerName)
 	if slices.Equal(hello.SupportedProtos, []string{acme.ALPNProto}) {
-		if proof, ok := s.proofs.Load(name); ok {
+		if proof, ok := s.challenges.Load(name); ok {
 			return proof.(*tls.Certificate), nil
 		}
 		return nil, errors.New("no certificate is being ordered for this name")
 	}
-	shown := s.shown.Load()
+	shown := s.current.Load()
 	if cert := shown.byName[name]; cert != nil {
 		return cert, nil
 	}

@@ -40,8 +40,8 @@ func serve(t *testing.T, config *tls.Config) net.Addr {
 	return l.Addr()
 }
 
-// shake connects to a server and returns what the client sees.
-func shake(addr net.Addr, client *tls.Config) (tls.ConnectionState, error) {
+// handshake connects to a server and returns what the client sees.
+func handshake(addr net.Addr, client *tls.Config) (tls.ConnectionState, error) {
 	c, err := tls.Dial("tcp", addr.String(), client)
 	if err != nil {
 		return tls.ConnectionState{}, err
@@ -64,7 +64,7 @@ func TestEveryKindOfKeyIsServed(t *testing.T) {
 		addr, roots := serve(t, s.Config()), x509.NewCertPool()
 		roots.AppendCertsFromPEM(pair.cert)
 		for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
-			state, err := shake(addr, &tls.Config{ServerName: "chat.example.com", RootCAs: roots, MaxVersion: version, NextProtos: []string{"h2", "http/1.1"}})
+			state, err := handshake(addr, &tls.Config{ServerName: "chat.example.com", RootCAs: roots, MaxVersion: version, NextProtos: []string{"h2", "http/1.1"}})
 			if err != nil || state.Version != version || state.NegotiatedProtocol != "http/1.1" {
 				t.Errorf("%s: version %x, protocol %q, %v", name, state.Version, state.NegotiatedProtocol, err)
 			}
@@ -85,7 +85,7 @@ func TestOldWaysToEncryptAreRefused(t *testing.T) {
 		"a proof that was not ordered": {NextProtos: []string{"acme-tls/1"}, ServerName: "chat.example.com"},
 	} {
 		client.InsecureSkipVerify = true
-		if _, err := shake(addr, client); err == nil {
+		if _, err := handshake(addr, client); err == nil {
 			t.Errorf("%s is accepted", name)
 		}
 	}
@@ -101,11 +101,11 @@ func TestTicketsOutliveACertificate(t *testing.T) {
 	addr := serve(t, s.Config())
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		client := &tls.Config{InsecureSkipVerify: true, MaxVersion: version, ClientSessionCache: tls.NewLRUClientSessionCache(1)}
-		_, err := shake(addr, client)
+		_, err := handshake(addr, client)
 		must(t, err)
 		goodPair(t, "chat.example.com").write(t, files)
 		s.Reload(files)
-		if state, err := shake(addr, client); err != nil || !state.DidResume {
+		if state, err := handshake(addr, client); err != nil || !state.DidResume {
 			t.Errorf("version %x: resumed = %v (%v)", version, state.DidResume, err)
 		}
 	}

@@ -63,7 +63,7 @@ func Fetch(ctx context.Context, address, token, place string) (io.ReadCloser, er
 // transfer sends a request, and returns the response if it has a status.
 func transfer(r *http.Request, token string, want int) (*http.Response, error) {
 	r.Header.Set("Authorization", "Bearer "+token)
-	resp, err := requests.Do(r)
+	resp, err := httpClient.Do(r)
 	if err != nil {
 		return nil, fmt.Errorf("reach the server: %w", Cause(err))
 	}

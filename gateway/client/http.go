@@ -27,7 +27,7 @@ func Post(ctx context.Context, address, token, method string, request []byte) (r
 	}
 	r.Header.Set("Authorization", "Bearer "+token)
 	r.Header.Set("Content-Type", "application/json")
-	resp, err := requests.Do(r)
+	resp, err := httpClient.Do(r)
 	if err != nil {
 		return nil, fmt.Errorf("reach the server: %w", Cause(err))
 	}

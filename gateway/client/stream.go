@@ -33,17 +33,17 @@ const (
 // A stream is a connection over raw TCP with length-prefixed frames. One goroutine
 // reads; writers take turns.
 type stream struct {
-	conn    net.Conn
-	cfg     Config
-	silence time.Duration // after which the connection counts as dead; 0 means never. Only the reader uses it
+	conn        net.Conn
+	cfg         Config
+	readTimeout time.Duration // after which the connection counts as dead; 0 means never. Only the reader uses it
 
-	writing sync.Mutex // held while a frame is written
+	writeMu sync.Mutex // held while a frame is written
 
-	mu      sync.Mutex // guards the fields below
-	last    uint32     // the id of the last command
-	waiting map[uint32]waiter
-	known   map[string]Position
-	over    error // why the connection has ended; nil while it is open
+	mu       sync.Mutex // guards the fields below
+	last     uint32     // the id of the last command
+	waiting  map[uint32]waiter
+	known    map[string]Position
+	closeErr error // why the connection has ended; nil while it is open
 }
 
 // A waiter is a command that waits for its reply.
@@ -103,7 +103,7 @@ func (s *stream) do(ctx context.Context, cmd *protocol.Command) (*protocol.Reply
 	case r := <-answered:
 		switch {
 		case r == nil:
-			return nil, s.why()
+			return nil, s.closeReason()
 		case r.Error != nil:
 			return nil, refusalOf(r.Error.Code, r.Error.Message, r.Error.Temporary)
 		}
@@ -121,8 +121,8 @@ func (s *stream) do(ctx context.Context, cmd *protocol.Command) (*protocol.Reply
 func (s *stream) expect(cmd *protocol.Command) (<-chan *protocol.Reply, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.over != nil {
-		return nil, s.over
+	if s.closeErr != nil {
+		return nil, s.closeErr
 	}
 	s.last++
 	cmd.Id = s.last
@@ -147,18 +147,18 @@ func (s *stream) answer(r *protocol.Reply) {
 	w.answered <- r
 }
 
-func (s *stream) why() error {
+func (s *stream) closeReason() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.over
+	return s.closeErr
 }
 
 // write writes a frame. It closes the connection if the server does not read. After
 // other errors it leaves the connection to the reader, which may still find out why the
 // server closed it.
 func (s *stream) write(frame []byte) error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
 	err := s.conn.SetWriteDeadline(time.Now().Add(writeTimeout))
 	if err == nil {
 		_, err = s.conn.Write(frame)
@@ -172,13 +172,13 @@ func (s *stream) write(frame []byte) error {
 	return nil
 }
 
-// A farewell is the server's reason for ending the connection.
-type farewell struct {
+// A disconnectError is the server's reason for ending the connection.
+type disconnectError struct {
 	code   uint32
 	reason string
 }
 
-func (f *farewell) Error() string { return fmt.Sprintf("%s (code %d)", f.reason, f.code) }
+func (e *disconnectError) Error() string { return fmt.Sprintf("%s (code %d)", e.reason, e.code) }
 
 // read reads until the connection ends, then informs all waiting commands and the
 // caller.
@@ -189,7 +189,7 @@ func (s *stream) read() {
 	}
 	s.close()
 	s.mu.Lock()
-	s.over = fmt.Errorf("the connection has ended: %w", err)
+	s.closeErr = fmt.Errorf("the connection has ended: %w", err)
 	for _, w := range s.waiting {
 		close(w.answered)
 	}
@@ -198,9 +198,9 @@ func (s *stream) read() {
 	if s.cfg.Disconnected == nil {
 		return
 	}
-	f := &farewell{reason: err.Error()}
-	errors.As(err, &f)
-	s.cfg.Disconnected(f.code, f.reason)
+	e := &disconnectError{reason: err.Error()}
+	errors.As(err, &e)
+	s.cfg.Disconnected(e.code, e.reason)
 }
 
 func (s *stream) readFrames() error {
@@ -211,15 +211,15 @@ func (s *stream) readFrames() error {
 		case err != nil:
 			return fmt.Errorf("the server violates the protocol: %w", err)
 		case n > 0:
-			if err := s.take(frame); err != nil {
+			if err := s.handleFrame(frame); err != nil {
 				return err
 			}
 			in = in[n:]
 			continue
 		}
 		room = slices.Grow(append(room[:0], in...), readBytes)
-		if s.silence > 0 {
-			if err := s.conn.SetReadDeadline(time.Now().Add(s.silence)); err != nil {
+		if s.readTimeout > 0 {
+			if err := s.conn.SetReadDeadline(time.Now().Add(s.readTimeout)); err != nil {
 				return err
 			}
 		}
@@ -234,8 +234,8 @@ func (s *stream) readFrames() error {
 // pong answers a ping. Both are an empty frame.
 var pong = []byte{0}
 
-// take handles one frame.
-func (s *stream) take(frame []byte) error {
+// handleFrame handles one frame.
+func (s *stream) handleFrame(frame []byte) error {
 	_, head := binary.Uvarint(frame)
 	if len(frame) == head {
 		return s.write(pong)
@@ -248,7 +248,7 @@ func (s *stream) take(frame []byte) error {
 	case r.Push != nil:
 		return s.push(r.Push)
 	case r.Connect != nil:
-		s.silence = time.Duration(r.Connect.Ping)*time.Second + pingGrace
+		s.readTimeout = time.Duration(r.Connect.Ping)*time.Second + pingGrace
 		for channel, at := range r.Connect.Subs {
 			s.subscribed(channel, at)
 		}
@@ -268,26 +268,26 @@ func (s *stream) push(p *protocol.Push) error {
 	case p.Message != nil:
 		s.cfg.receiveSignal(p.Message.Data)
 	case p.Subscribe != nil:
-		s.place(p.Channel, Position{p.Subscribe.Epoch, p.Subscribe.Offset})
+		s.setPosition(p.Channel, Position{p.Subscribe.Epoch, p.Subscribe.Offset})
 	case p.Unsubscribe != nil:
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		delete(s.known, p.Channel)
 	case p.Disconnect != nil:
-		return &farewell{p.Disconnect.Code, p.Disconnect.Reason}
+		return &disconnectError{p.Disconnect.Code, p.Disconnect.Reason}
 	}
 	return nil
 }
 
 // subscribed records a channel that the connect reply has named.
 func (s *stream) subscribed(channel string, at *protocol.SubscribeResult) {
-	s.place(channel, Position{at.Epoch, at.Offset})
+	s.setPosition(channel, Position{at.Epoch, at.Offset})
 	if at.WasRecovering && !at.Recovered {
 		s.cfg.reportGap(channel)
 	}
 }
 
-func (s *stream) place(channel string, at Position) {
+func (s *stream) setPosition(channel string, at Position) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.known[channel] = at

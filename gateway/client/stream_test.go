@@ -17,11 +17,11 @@ import (
 	"kith/actors/pb"
 )
 
-// patience is how long a test waits for something that must happen.
-const patience = 20 * time.Second
+// testTimeout is how long a test waits for something that must happen.
+const testTimeout = 20 * time.Second
 
-func patient(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+func testContext(t testing.TB) context.Context {
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -41,7 +41,7 @@ func server(t *testing.T, do func(net.Conn)) (url string) {
 		if err != nil {
 			return // The test is over.
 		}
-		_ = conn.SetDeadline(time.Now().Add(patience)) // This cannot fail on an open connection.
+		_ = conn.SetDeadline(time.Now().Add(testTimeout)) // This cannot fail on an open connection.
 		do(conn)
 		_, _ = io.Copy(io.Discard, conn) // The client may close the connection in any way.
 		_ = conn.Close()                 // No data can be lost.
@@ -119,7 +119,7 @@ func TestRepliesMayComeInPiecesAndOutOfOrder(t *testing.T) {
 			}
 		}
 	})
-	c, err := Dial(patient(t), Config{URL: url, Token: "ann"})
+	c, err := Dial(testContext(t), Config{URL: url, Token: "ann"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +127,7 @@ func TestRepliesMayComeInPiecesAndOutOfOrder(t *testing.T) {
 	answers := make(chan error, 2)
 	for _, method := range []string{"A.A", "B.B"} {
 		go func() {
-			got, err := c.rpc(patient(t), method, nil)
+			got, err := c.rpc(testContext(t), method, nil)
 			if err == nil && string(got) != method+string(big) {
 				err = errors.New(method + " has the reply to another command")
 			}
@@ -163,7 +163,7 @@ func TestTheClientDisconnectsWhenTheServerViolatesTheProtocol(t *testing.T) {
 						t.Error(err)
 					}
 				})
-				c, err := Dial(patient(t), Config{URL: url, Disconnected: func(code uint32, _ string) { over <- code }})
+				c, err := Dial(testContext(t), Config{URL: url, Disconnected: func(code uint32, _ string) { over <- code }})
 				if before {
 					if err == nil {
 						t.Fatal("Dial succeeded")
@@ -174,7 +174,7 @@ func TestTheClientDisconnectsWhenTheServerViolatesTheProtocol(t *testing.T) {
 					t.Fatal(err)
 				}
 				var refused *Error
-				if err := c.Call(patient(t), "A.A", &pb.Event{}, &pb.Event{}); err == nil || errors.As(err, &refused) {
+				if err := c.Call(testContext(t), "A.A", &pb.Event{}, &pb.Event{}); err == nil || errors.As(err, &refused) {
 					t.Errorf("the call gave %v, want an error that is not an *Error", err)
 				}
 				if code := <-over; code != 0 {
@@ -191,7 +191,7 @@ func TestDialEndsWithItsContext(t *testing.T) {
 		command(t, conn)
 		close(connecting)
 	})
-	ctx, cancel := context.WithCancel(patient(t))
+	ctx, cancel := context.WithCancel(testContext(t))
 	go func() {
 		<-connecting
 		cancel()

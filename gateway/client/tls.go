@@ -25,8 +25,8 @@ func dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
 	return (&tls.Dialer{Config: TLS(address)}).DialContext(ctx, network, address)
 }
 
-// requests is the HTTP client for the HTTP API.
-var requests = func() *http.Client {
+// httpClient is the HTTP client for the HTTP API.
+var httpClient = func() *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DialTLSContext = dialTLS
 	transport.MaxIdleConnsPerHost = transport.MaxIdleConns // There is only one server.

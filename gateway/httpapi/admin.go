@@ -22,14 +22,14 @@ type Admin interface {
 	// backups, and returns its path and what it has of the files.
 	Backup(name string) (dir string, files BackupFiles, err error)
 	// CheckFiles compares the objects of files with the rows.
-	CheckFiles(FilesCheckRequest) (files.Checked, error)
+	CheckFiles(FilesCheckRequest) (files.CheckResult, error)
 	// DeadLetters returns at most limit tells that are parked or wait for another server, and
 	// the total number of such tells.
 	DeadLetters(limit int) ([]entity.DeadLetter, int, error)
 	// ReplayDeadLetters delivers every parked tell again, and returns their number.
 	ReplayDeadLetters() (int, error)
 	// Erase erases a user. It returns when the user's own data is deleted.
-	Erase(tenant, user string) (Erased, error)
+	Erase(tenant, user string) (EraseResult, error)
 	// Export writes the copy of everything that is stored about somebody. Permit comes first: it
 	// tells the person's devices, unless the request is silent.
 	Permit(req ExportRequest) (entity.Caller, error)
@@ -54,12 +54,12 @@ type Admin interface {
 	Inspections(limit int) ([]entity.AuditRecord, error)
 }
 
-// admin is the beginning of the paths for operators on this machine.
-const admin = "/admin/"
+// adminPath is the beginning of the paths for operators on this machine.
+const adminPath = "/admin/"
 
-// maxLetters bounds the dead letters in one response. 1,000 letters take 200 KB of JSON. If
+// maxDeadLetters bounds the dead letters in one response. 1,000 letters take 200 KB of JSON. If
 // there are more, usually one bug caused all of them.
-const maxLetters = 1000
+const maxDeadLetters = 1000
 
 // A BackupRequest is the body of POST /admin/backup.
 type BackupRequest struct {
@@ -81,7 +81,7 @@ type BackupFiles struct {
 	InS3    bool  `json:"in_s3,omitempty"` // so the backup has none
 }
 
-// A FilesCheckRequest is the body of POST /admin/files/check. The response is a files.Checked.
+// A FilesCheckRequest is the body of POST /admin/files/check. The response is a files.CheckResult.
 type FilesCheckRequest struct {
 	Delete bool `json:"delete"` // the objects that no row names
 	Read   bool `json:"read"`   // all objects, to find those that the disk has changed
@@ -103,8 +103,8 @@ type MarkRequest struct {
 	Reason string `json:"reason"`
 }
 
-// Marked is the response of POST /admin/mark.
-type Marked struct {
+// MarkResult is the response of POST /admin/mark.
+type MarkResult struct {
 	Before string `json:"before"`
 }
 
@@ -135,8 +135,8 @@ type Key struct {
 
 // DeadLetters is the response of GET /admin/deadletters.
 type DeadLetters struct {
-	Total   int          `json:"total"`
-	Letters []DeadLetter `json:"letters"` // the first ones, ordered by sender
+	Total int          `json:"total"`
+	Items []DeadLetter `json:"letters"` // the first ones, ordered by sender
 }
 
 // A DeadLetter is a parked tell, without its content and without the user for whom it was
@@ -151,8 +151,8 @@ type DeadLetter struct {
 	ParkedAt time.Time `json:"parked_at,omitzero"` // missing: it waits for a server that supports the method
 }
 
-// A Replayed is the response of POST /admin/deadletters/replay.
-type Replayed struct {
+// A ReplayResult is the response of POST /admin/deadletters/replay.
+type ReplayResult struct {
 	Replayed int `json:"replayed"`
 }
 
@@ -162,8 +162,8 @@ type EraseRequest struct {
 	User   string `json:"user"`
 }
 
-// An Erased is the response of POST /admin/erase.
-type Erased struct {
+// An EraseResult is the response of POST /admin/erase.
+type EraseResult struct {
 	User   string    `json:"user"`
 	At     time.Time `json:"at"`     // when the user was erased, which may have been earlier
 	Places int       `json:"places"` // conversations and names that were told to forget the user
@@ -218,14 +218,14 @@ type TailRequest struct {
 
 // A TailResult is the response of POST /admin/tail.
 type TailResult struct {
-	Events  []Happening `json:"events"`
+	Events  []TailEvent `json:"events"`
 	After   uint64      `json:"after"`
 	Missed  bool        `json:"missed,omitempty"` // some events are missing
 	Tenants int         `json:"tenants"`          // how many are watched
 }
 
-// A Happening is an event in a conversation.
-type Happening struct {
+// A TailEvent is an event in a conversation.
+type TailEvent struct {
 	Tenant         string          `json:"tenant"`
 	ConversationID uint64          `json:"conversation_id"`
 	Event          json.RawMessage `json:"event"` // as clients receive it, but without its body if there is no reason
@@ -254,12 +254,12 @@ type action struct {
 	console bool // the console may use it, too
 }
 
-func (i *Internal) actions() map[string]action {
+func (i *InternalServer) actions() map[string]action {
 	a := i.deps.Admin
 	return map[string]action{
-		admin + "backup":      {console: true, verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return backup(a, body) }},
-		admin + "files/check": {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return checkFiles(a, body) }},
-		admin + "erase": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
+		adminPath + "backup":      {console: true, verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return backup(a, body) }},
+		adminPath + "files/check": {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return checkFiles(a, body) }},
+		adminPath + "erase": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
 			var req EraseRequest
 			if err := decodeStrictly(body, &req); err != nil || req.Tenant == "" || req.User == "" {
 				return nil, entity.Errorf(entity.Invalid, `the body must be {"tenant": "name", "user": "id"}`)
@@ -269,7 +269,7 @@ func (i *Internal) actions() map[string]action {
 			}
 			return a.Erase(req.Tenant, req.User)
 		}},
-		admin + "mark": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
+		adminPath + "mark": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
 			var req MarkRequest
 			if err := decodeStrictly(body, &req); err != nil {
 				return nil, entity.Errorf(entity.Invalid, `the body must be {"user": "ann", "mark": "verified", "reason": "…"}`)
@@ -278,39 +278,39 @@ func (i *Internal) actions() map[string]action {
 				return nil, err
 			}
 			before, err := a.Mark(req)
-			return Marked{before}, err
+			return MarkResult{before}, err
 		}},
-		admin + "keys": {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) {
+		adminPath + "keys": {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) {
 			var req KeysRequest
 			if err := decodeStrictly(body, &req); err != nil {
 				return nil, entity.Errorf(entity.Invalid, `the body must be {}, {"create": "name", "scopes": ["read"]} or {"revoke": "name"}`)
 			}
 			return a.Keys(req)
 		}},
-		admin + "deadletters": {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) {
-			letters, total, err := a.DeadLetters(maxLetters)
-			return listLetters(letters, total), err
+		adminPath + "deadletters": {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) {
+			letters, total, err := a.DeadLetters(maxDeadLetters)
+			return listDeadLetters(letters, total), err
 		}},
-		admin + "deadletters/replay": {console: true, verb: fasthttp.MethodPost, run: func([]byte) (any, error) {
+		adminPath + "deadletters/replay": {console: true, verb: fasthttp.MethodPost, run: func([]byte) (any, error) {
 			n, err := a.ReplayDeadLetters()
-			return Replayed{n}, err
+			return ReplayResult{n}, err
 		}},
-		admin + "export":         {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) { return exportFor(a, operator, body) }},
-		admin + "clock":          {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Clock(), nil }},
-		admin + "clock/accept":   {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.AcceptClock() }},
-		admin + "cluster":        {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Cluster(ClusterRequest{}) }},
-		admin + "cluster/do":     {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return changeCluster(a, body) }},
-		admin + "search":         {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Search(false) }},
-		admin + "search/rebuild": {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.Search(true) }},
-		admin + "tail": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
+		adminPath + "export":         {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) { return exportFor(a, operator, body) }},
+		adminPath + "clock":          {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Clock(), nil }},
+		adminPath + "clock/accept":   {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.AcceptClock() }},
+		adminPath + "cluster":        {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Cluster(ClusterRequest{}) }},
+		adminPath + "cluster/do":     {verb: fasthttp.MethodPost, run: func(body []byte) (any, error) { return changeCluster(a, body) }},
+		adminPath + "search":         {verb: fasthttp.MethodGet, run: func([]byte) (any, error) { return a.Search(false) }},
+		adminPath + "search/rebuild": {verb: fasthttp.MethodPost, run: func([]byte) (any, error) { return a.Search(true) }},
+		adminPath + "tail": {verb: fasthttp.MethodPost, by: func(operator string, body []byte) (any, error) {
 			var req TailRequest
 			if err := decodeStrictly(body, &req); err != nil || req.Who == "" {
 				return nil, entity.Errorf(entity.Invalid, `the body must be {"who": "any text", "after": 0}`)
 			}
 			return a.Tail(operator, req)
 		}},
-		admin + "inspections": {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) {
-			latest, err := a.Inspections(maxLetters)
+		adminPath + "inspections": {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) {
+			latest, err := a.Inspections(maxDeadLetters)
 			return listInspections(latest), err
 		}},
 	}
@@ -318,7 +318,7 @@ func (i *Internal) actions() map[string]action {
 
 // administer runs an action. It requires the media type application/json, which an HTML
 // form cannot send.
-func (i *Internal) administer(ctx *fasthttp.RequestCtx, a action, operator func() string) {
+func (i *InternalServer) administer(ctx *fasthttp.RequestCtx, a action, operator func() string) {
 	if ctx.IsPost() && !strings.HasPrefix(string(ctx.Request.Header.ContentType()), "application/json") {
 		unsupported(fasthttp.StatusUnsupportedMediaType, "the body must be application/json").write(ctx)
 		return
@@ -397,10 +397,10 @@ func decodeStrictly(body []byte, into any) error {
 	return in.Decode(into)
 }
 
-func listLetters(letters []entity.DeadLetter, total int) DeadLetters {
-	list := DeadLetters{Total: total, Letters: []DeadLetter{}}
+func listDeadLetters(letters []entity.DeadLetter, total int) DeadLetters {
+	list := DeadLetters{Total: total, Items: []DeadLetter{}}
 	for _, l := range letters {
-		list.Letters = append(list.Letters, DeadLetter{
+		list.Items = append(list.Items, DeadLetter{
 			From: l.From.String(), To: l.To.Kind.String(), Number: l.Number, Method: l.Method,
 			Reason: l.Reason, Sent: l.Sent.UTC(), ParkedAt: l.ParkedAt.UTC(),
 		})

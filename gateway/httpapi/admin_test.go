@@ -14,10 +14,10 @@ import (
 	"kith/internal/service/files"
 )
 
-// A desk is an Admin that records its calls.
-type desk struct{ replayed int }
+// A fakeAdmin is an Admin that records its calls.
+type fakeAdmin struct{ replayed int }
 
-func (d *desk) Backup(name string) (string, BackupFiles, error) {
+func (a *fakeAdmin) Backup(name string) (string, BackupFiles, error) {
 	switch name {
 	case "taken":
 		return "", BackupFiles{}, entity.Errorf(entity.Conflict, "it exists already")
@@ -27,9 +27,11 @@ func (d *desk) Backup(name string) (string, BackupFiles, error) {
 	return "/backups/" + name, BackupFiles{}, nil
 }
 
-func (*desk) CheckFiles(FilesCheckRequest) (files.Checked, error) { return files.Checked{}, nil }
+func (*fakeAdmin) CheckFiles(FilesCheckRequest) (files.CheckResult, error) {
+	return files.CheckResult{}, nil
+}
 
-func (d *desk) DeadLetters(limit int) ([]entity.DeadLetter, int, error) {
+func (a *fakeAdmin) DeadLetters(limit int) ([]entity.DeadLetter, int, error) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	return []entity.DeadLetter{{
 		From: entity.Conversation(1, 7), To: entity.Ref{Tenant: 1, Kind: pb.Kind_USER, ID: 8}, Number: 3,
@@ -37,61 +39,61 @@ func (d *desk) DeadLetters(limit int) ([]entity.DeadLetter, int, error) {
 	}}, limit + 1, nil
 }
 
-func (d *desk) ReplayDeadLetters() (int, error) {
-	d.replayed++
+func (a *fakeAdmin) ReplayDeadLetters() (int, error) {
+	a.replayed++
 	return 5, nil
 }
 
-func (d *desk) Erase(tenant, user string) (Erased, error) {
+func (a *fakeAdmin) Erase(tenant, user string) (EraseResult, error) {
 	if user == "nobody" {
-		return Erased{}, entity.Errorf(entity.NotFound, "there is no such user")
+		return EraseResult{}, entity.Errorf(entity.NotFound, "there is no such user")
 	}
-	return Erased{User: user, At: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Places: len(tenant)}, nil
+	return EraseResult{User: user, At: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Places: len(tenant)}, nil
 }
 
-func (d *desk) Mark(req MarkRequest) (string, error) {
+func (a *fakeAdmin) Mark(req MarkRequest) (string, error) {
 	if req.User != "ann" {
 		return "", entity.Errorf(entity.NotFound, "there is no user %s", req.User)
 	}
 	return "staff", nil
 }
 
-func (d *desk) Clock() Clock {
+func (a *fakeAdmin) Clock() Clock {
 	return Clock{Time: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Machine: time.Date(2031, 3, 1, 12, 0, 0, 0, time.UTC)}
 }
 
-func (*desk) Record(_, _, _, _ string) error { return nil }
+func (*fakeAdmin) Record(_, _, _, _ string) error { return nil }
 
-func (*desk) Permit(req ExportRequest) (entity.Caller, error) {
+func (*fakeAdmin) Permit(req ExportRequest) (entity.Caller, error) {
 	if req.User != "ann" {
 		return entity.Caller{}, entity.Errorf(entity.NotFound, "there is no user %s", req.User)
 	}
 	return entity.Caller{User: req.User}, nil
 }
 
-func (*desk) Export(to io.Writer, who entity.Caller, language string) error {
+func (*fakeAdmin) Export(to io.Writer, who entity.Caller, language string) error {
 	_, err := io.WriteString(to, "everything about "+who.User+" in "+language)
 	return err
 }
 
-func (*desk) Search(bool) (SearchIndex, error) { return SearchIndex{}, nil }
+func (*fakeAdmin) Search(bool) (SearchIndex, error) { return SearchIndex{}, nil }
 
-func (d *desk) AcceptClock() (Clock, error) {
-	c := d.Clock()
+func (a *fakeAdmin) AcceptClock() (Clock, error) {
+	c := a.Clock()
 	return Clock{Time: c.Machine, Machine: c.Machine, Followed: true}, nil
 }
 
-func (d *desk) Cluster(req ClusterRequest) (any, error) { return req, nil }
+func (a *fakeAdmin) Cluster(req ClusterRequest) (any, error) { return req, nil }
 
-func (d *desk) Tail(by string, req TailRequest) (TailResult, error) {
+func (a *fakeAdmin) Tail(by string, req TailRequest) (TailResult, error) {
 	if by == "" {
 		return TailResult{}, errors.New("nobody asks")
 	}
-	return TailResult{After: req.After + 1, Events: []Happening{{"acme", 7, json.RawMessage(`{"type":"MessageSent"}`)}}}, nil
+	return TailResult{After: req.After + 1, Events: []TailEvent{{"acme", 7, json.RawMessage(`{"type":"MessageSent"}`)}}}, nil
 }
 
-func (d *desk) Inspections(int) ([]entity.AuditRecord, error) {
-	return []entity.AuditRecord{{At: d.Clock().Time, Operator: "root", Reason: "spam"}}, nil
+func (a *fakeAdmin) Inspections(int) ([]entity.AuditRecord, error) {
+	return []entity.AuditRecord{{At: a.Clock().Time, Operator: "root", Reason: "spam"}}, nil
 }
 
 // operate sends a request as the operator, with header fields as "Name: value".
@@ -109,7 +111,7 @@ func operate(t *testing.T, verb, url, body string, headers ...string) (int, stri
 		}
 		r.Header.Set(name, value)
 	}
-	resp, text := doBy(t, Operator(""), r)
+	resp, text := doBy(t, OperatorClient(""), r)
 	return resp.StatusCode, strings.TrimSpace(string(text))
 }
 
@@ -151,4 +153,4 @@ func TestWhatOperatorsMayDo(t *testing.T) {
 	}
 }
 
-func (*desk) Keys(KeysRequest) (Keys, error) { return Keys{}, nil }
+func (*fakeAdmin) Keys(KeysRequest) (Keys, error) { return Keys{}, nil }

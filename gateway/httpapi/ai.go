@@ -21,14 +21,14 @@ import (
 // An AI answers the requests of the AI API. Each method returns the reply, to be encoded as JSON, or nil after it has sent
 // events instead. The context ends when the client leaves or the server stops.
 type AI interface {
-	Models(context.Context, *Inquiry) (any, error)
-	Chat(context.Context, *Inquiry) (any, error)
-	Embeddings(context.Context, *Inquiry) (any, error)
-	Moderations(context.Context, *Inquiry) (any, error)
+	Models(context.Context, *AIRequest) (any, error)
+	Chat(context.Context, *AIRequest) (any, error)
+	Embeddings(context.Context, *AIRequest) (any, error)
+	Moderations(context.Context, *AIRequest) (any, error)
 }
 
-// An Inquiry is a request to the AI API that the door has let in.
-type Inquiry struct {
+// An AIRequest is a request to the AI API that the door has let in.
+type AIRequest struct {
 	Caller  entity.Caller
 	MayRead bool   // false for a server key without the scope read
 	Model   string // from the path /v1/models/NAME
@@ -54,39 +54,39 @@ type AIError struct {
 
 func (e *AIError) Error() string { return e.Message }
 
-// ErrLeft is the cause with which the context of an inquiry ends if its client has left, or does not read.
-var ErrLeft = errors.New("the client has left")
+// ErrClientClosed is the cause with which the context of an inquiry ends if its client has left, or does not read.
+var ErrClientClosed = errors.New("the client has left")
 
 const (
-	// maxInquiryBytes bounds the body of a request to the AI API. 256 KiB: about 60,000 tokens of talk.
-	maxInquiryBytes = 256 << 10
+	// maxAIRequestBytes bounds the body of a request to the AI API. 256 KiB: about 60,000 tokens of talk.
+	maxAIRequestBytes = 256 << 10
 
 	// listRules and askRules are the methods whose scopes and requirements apply to the AI API.
 	listRules = "Assistants.List"
 	askRules  = "Assistants.Grant"
 )
 
-// maxInquiries returns how many requests to the AI API are answered at once. A quarter of the connections: each may keep
+// maxAIRequests returns how many requests to the AI API are answered at once. A quarter of the connections: each may keep
 // its own for half an hour, and downloads may take half.
-func (c Config) maxInquiries() int { return max(1, c.MaxConns/4) }
+func (c Config) maxAIRequests() int { return max(1, c.MaxConns/4) }
 
-// inquiries are the requests to the AI API in progress.
-type inquiries struct {
+// aiRequests are the requests to the AI API in progress.
+type aiRequests struct {
 	ctx  context.Context
 	end  context.CancelCauseFunc
 	open atomic.Int64
 }
 
 // addAI adds the routes of the AI API, if there is one.
-func (d *Door) addAI(ai AI) {
-	if d.inquiries.ctx, d.inquiries.end = context.WithCancelCause(context.Background()); ai == nil {
+func (s *Server) addAI(ai AI) {
+	if s.aiRequests.ctx, s.aiRequests.end = context.WithCancelCause(context.Background()); ai == nil {
 		return
 	}
-	add := func(path, verb, rulesOf string, answer func(context.Context, *Inquiry) (any, error)) *route {
-		r := d.addRoute(methodPath+path, path, d.authenticated(d.received(d.limited(d.registered(func(x *exchange) *problem {
-			return d.inquire(x, answer)
+	add := func(path, verb, rulesOf string, answer func(context.Context, *AIRequest) (any, error)) *route {
+		r := s.addRoute(methodPath+path, path, s.withAuth(s.withBody(s.withRateLimit(s.withRegistration(func(x *exchange) *problem {
+			return s.serveAI(x, answer)
 		})))), verb)
-		r.method, r.ai = d.rulesAt(methodPath+path, rulesOf), true
+		r.method, r.ai = s.rulesAt(methodPath+path, rulesOf), true
 		r.options = [][2]string{{fasthttp.HeaderAccessControlAllowHeaders, "Authorization, *"}} // The SDKs send many fields of their own.
 		return r
 	}
@@ -97,57 +97,57 @@ func (d *Door) addAI(ai AI) {
 	add("moderations", fasthttp.MethodPost, askRules, ai.Moderations)
 }
 
-// inquire has an inquiry answered by another goroutine, and waits for its reply or its first event. So whatever fails
+// serveAI has an inquiry answered by another goroutine, and waits for its reply or its first event. So whatever fails
 // before that has a status of its own.
-func (d *Door) inquire(x *exchange, answer func(context.Context, *Inquiry) (any, error)) *problem {
-	if d.inquiries.open.Add(1) > int64(d.cfg.maxInquiries()) {
-		d.inquiries.open.Add(-1)
+func (s *Server) serveAI(x *exchange, answer func(context.Context, *AIRequest) (any, error)) *problem {
+	if s.aiRequests.open.Add(1) > int64(s.cfg.maxAIRequests()) {
+		s.aiRequests.open.Add(-1)
 		return refuse(entity.Overloaded, "too many answers are in progress on this server; try again")
 	}
-	ctx, cancel := context.WithCancelCause(d.inquiries.ctx)
-	s := &events{conn: x.ctx.Conn().(*conn), timeout: d.cfg.WriteTimeout, cancel: cancel, begun: make(chan struct{}), done: make(chan struct{})}
-	s.r, s.w = io.Pipe()
-	s.unwatch = s.conn.watch(func() { cancel(ErrLeft) })
-	q := d.inquiry(x, s)
+	ctx, cancel := context.WithCancelCause(s.aiRequests.ctx)
+	es := &eventStream{conn: x.ctx.Conn().(*conn), timeout: s.cfg.WriteTimeout, cancel: cancel, begun: make(chan struct{}), done: make(chan struct{})}
+	es.r, es.w = io.Pipe()
+	es.unwatch = es.conn.watch(func() { cancel(ErrClientClosed) })
+	q := s.newAIRequest(x, es)
 	var reply any
 	var p *problem
 	go func() { // It ends with ctx, and the response does not end before it.
-		defer close(s.done)
-		defer d.inquiries.open.Add(-1)
-		p = d.recovered(func(*exchange) *problem {
+		defer close(es.done)
+		defer s.aiRequests.open.Add(-1)
+		p = s.withRecovery(func(*exchange) *problem {
 			var err error
 			reply, err = answer(ctx, q)
 			return aiProblem(err)
 		})(x)
-		s.finish(p)
+		es.finish(p)
 	}()
 	select {
-	case <-s.begun:
-	case <-s.done:
+	case <-es.begun:
+	case <-es.done:
 	}
-	if s.streams.Load() {
+	if es.streams.Load() {
 		x.ctx.SetContentType("text/event-stream; charset=utf-8")
 		x.ctx.Response.Header.Set("X-Accel-Buffering", "no") // Otherwise nginx collects the pieces.
-		x.ctx.SetBodyStream(s, -1)
+		x.ctx.SetBodyStream(es, -1)
 		return nil
 	}
-	if s.stop(); p != nil {
+	if es.stop(); p != nil {
 		return p
 	}
 	body, err := json.Marshal(reply)
 	if err != nil {
-		return x.broken()
+		return x.internalError()
 	}
 	x.ctx.SetContentType("application/json")
 	x.ctx.Response.SetBodyRaw(body)
 	return nil
 }
 
-func (d *Door) inquiry(x *exchange, s *events) *Inquiry {
-	q := &Inquiry{
-		Caller: x.caller, Body: x.body, Send: s.send, MayRead: x.mayRead(), Allowed: d.staysAllowed(x),
+func (s *Server) newAIRequest(x *exchange, es *eventStream) *AIRequest {
+	q := &AIRequest{
+		Caller: x.caller, Body: x.body, Send: es.send, MayRead: x.mayRead(), Allowed: s.stillAllowedConcurrent(x),
 		Call: func(req proto.Message) (proto.Message, error) {
-			reply, p := d.ask(x.caller, req)
+			reply, p := s.query(x.caller, req)
 			if p != nil {
 				return nil, &AIError{Status: p.Status, Code: p.Code, Message: p.Detail, RetryAfter: p.retryAfter}
 			}
@@ -155,7 +155,7 @@ func (d *Door) inquiry(x *exchange, s *events) *Inquiry {
 		},
 	}
 	if x.route.below {
-		q.Model = x.last()
+		q.Model = x.lastSegment()
 	}
 	return q
 }
@@ -165,11 +165,11 @@ func (x *exchange) mayRead() bool {
 	return x.caller.Key() == "" || slices.Contains(x.scopes, pb.Op_READ)
 }
 
-// staysAllowed is stillAllowed for several goroutines. Once it has failed, it fails for all of them.
-func (d *Door) staysAllowed(x *exchange) func() error {
+// stillAllowedConcurrent is stillAllowed for several goroutines. Once it has failed, it fails for all of them.
+func (s *Server) stillAllowedConcurrent(x *exchange) func() error {
 	var mu sync.Mutex // guards allowed and ended
 	var ended error
-	allowed := d.stillAllowed(x)
+	allowed := s.stillAllowed(x)
 	return func() error {
 		mu.Lock()
 		defer mu.Unlock()
@@ -203,8 +203,8 @@ func (c *conn) watch(left func()) (stop func()) {
 	}
 }
 
-// events is the body of a response with server-sent events. It has no buffer, so a model is read only as fast as the client reads.
-type events struct {
+// eventStream is the body of a response with server-sent events. It has no buffer, so a model is read only as fast as the client reads.
+type eventStream struct {
 	conn    *conn
 	timeout time.Duration // for each write
 	cancel  context.CancelCauseFunc
@@ -217,69 +217,69 @@ type events struct {
 	read    bool          // Read was called
 }
 
-func (s *events) send(event any) error {
+func (es *eventStream) send(event any) error {
 	data, err := json.Marshal(event)
 	if err != nil {
 		return err
 	}
-	if !s.streams.Swap(true) {
-		close(s.begun)
+	if !es.streams.Swap(true) {
+		close(es.begun)
 	}
-	return s.write(data)
+	return es.write(data)
 }
 
-func (s *events) write(data []byte) error {
-	_, err := s.w.Write(slices.Concat([]byte("data: "), data, []byte("\n\n")))
+func (es *eventStream) write(data []byte) error {
+	_, err := es.w.Write(slices.Concat([]byte("data: "), data, []byte("\n\n")))
 	return err
 }
 
 // finish ends the events, if there were any. Only a whole answer ends with [DONE].
-func (s *events) finish(p *problem) {
-	if s.streams.Load() {
+func (es *eventStream) finish(p *problem) {
+	if es.streams.Load() {
 		last := []byte("[DONE]")
 		if p != nil {
 			last = p.forAI()
 		}
-		_ = s.write(last) // The client has left.
+		_ = es.write(last) // The client has left.
 	}
-	_ = s.w.Close() // It never fails.
+	_ = es.w.Close() // It never fails.
 }
 
 // Read implements io.Reader.
-func (s *events) Read(to []byte) (int, error) {
-	if !s.read {
-		s.read = true
-		s.conn.work() // The handler has returned already.
+func (es *eventStream) Read(to []byte) (int, error) {
+	if !es.read {
+		es.read = true
+		es.conn.markBusy() // The handler has returned already.
 	}
-	n, err := s.r.Read(to)
-	return n, cmp.Or(s.conn.SetWriteDeadline(time.Now().Add(s.timeout)), err)
+	n, err := es.r.Read(to)
+	return n, cmp.Or(es.conn.SetWriteDeadline(time.Now().Add(es.timeout)), err)
 }
 
 // Close implements io.Closer. The server calls it when the response has ended, or cannot be written.
-func (s *events) Close() error {
-	s.stop()
-	s.conn.rest()
-	return s.conn.SetWriteDeadline(time.Now().Add(s.timeout))
+func (es *eventStream) Close() error {
+	es.stop()
+	es.conn.markIdle()
+	return es.conn.SetWriteDeadline(time.Now().Add(es.timeout))
 }
 
 // stop ends the inquiry, and waits for it.
-func (s *events) stop() {
-	s.cancel(ErrLeft)
-	_ = s.r.CloseWithError(ErrLeft) // It never fails.
-	<-s.done
-	s.unwatch()
+func (es *eventStream) stop() {
+	es.cancel(ErrClientClosed)
+	_ = es.r.CloseWithError(ErrClientClosed) // It never fails.
+	<-es.done
+	es.unwatch()
 }
 
-// statusLeft is for metrics: nobody reads the response. nginx has the same number.
-const statusLeft = 499
+// statusClientClosed is for metrics: nobody reads the response. nginx has the same number.
+const statusClientClosed = 499
 
 func aiProblem(err error) *problem {
 	var e *AIError
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, ErrLeft):
-		return newProblem(statusLeft, entity.Expired.String(), ErrLeft.Error())
+	case errors.Is(err, ErrClientClosed):
+		return newProblem(statusClientClosed, entity.Expired.String(), ErrClientClosed.Error())
 	case errors.As(err, &e):
 		p := newProblem(e.Status, e.Code, e.Message)
 		p.param, p.retryAfter, p.final = e.Param, e.RetryAfter, e.Final

@@ -24,10 +24,10 @@ const (
 
 const scheme = "Bearer "
 
-// authenticated checks the token and sets the caller.
-func (d *Door) authenticated(next step) step {
+// withAuth checks the token and sets the caller.
+func (s *Server) withAuth(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
-		field := x.field("Authorization")
+		field := x.header("Authorization")
 		if len(field) < len(scheme) || !strings.EqualFold(field[:len(scheme)], scheme) {
 			p := refuse(entity.Unauthorized, "there is no token; send it as \"Authorization: Bearer …\"")
 			p.challenge = challengeNone
@@ -35,12 +35,12 @@ func (d *Door) authenticated(next step) step {
 		}
 		token := strings.TrimLeft(field[len(scheme):], " ")
 		if tenant, hash, ok := auth.ParseServerKey(token); ok {
-			return d.keyed(x, tenant, hash, next)
+			return s.authenticateKey(x, tenant, hash, next)
 		}
-		if x.ctx.Request.Header.Peek(userField) != nil {
-			return refuse(entity.Denied, "only a server key can act as somebody else (%s)", userField)
+		if x.ctx.Request.Header.Peek(userHeader) != nil {
+			return refuse(entity.Denied, "only a server key can act as somebody else (%s)", userHeader)
 		}
-		caller, lease, err := d.tokens.Verify(token)
+		caller, lease, err := s.tokens.Verify(token)
 		if err != nil {
 			return refusal(err)
 		}
@@ -66,9 +66,9 @@ func (x *exchange) device() device {
 	return device{ratelimit.UserOf(x.caller), x.caller.Device, x.lease.Issued != 0}
 }
 
-// registeredFor is how long a device remains in the cache. An hour: what a tenant requires of its
+// registrationTTL is how long a device remains in the cache. An hour: what a tenant requires of its
 // users can depend on the time, for example the terms.
-const registeredFor = time.Hour
+const registrationTTL = time.Hour
 
 // A registration says that a device is registered. All of its tokens that were issued at
 // the time since or later are valid, until a device of the user is signed out.
@@ -87,40 +87,40 @@ type registration struct {
 // calls it when it connects.
 const connectName = "Devices.Connect"
 
-// registered registers the user and device of a token on its first request, as WebSocket
+// withRegistration registers the user and device of a token on its first request, as WebSocket
 // sessions do when they connect. If the registration is refused, the request is refused too.
-func (d *Door) registered(next step) step {
+func (s *Server) withRegistration(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
-		signOuts := d.signOuts(x.caller)
-		if p := d.register(x); p != nil {
+		signOuts := s.signOuts(x.caller)
+		if p := s.register(x); p != nil {
 			return p
 		}
-		if p := next(x); p != nil || !x.route.method.ReadOnly() || d.signOuts(x.caller) == signOuts {
+		if p := next(x); p != nil || !x.route.method.ReadOnly() || s.signOuts(x.caller) == signOuts {
 			return p
 		}
 		// The device may have been signed out during the call. Then the result of a query
 		// must not be returned. A command has taken effect, so its result is always
 		// returned.
-		return d.register(x)
+		return s.register(x)
 	}
 }
 
 // register calls Devices.Connect, and refuses the request if that call is refused. If the user
 // does not meet a requirement, only a few methods are allowed. It does nothing if the device is
 // in the cache.
-func (d *Door) register(x *exchange) *problem {
+func (s *Server) register(x *exchange) *problem {
 	if x.caller.Key() != "" {
-		return d.announce(x)
+		return s.recordImpersonation(x)
 	}
-	key, signOuts := x.device(), d.signOuts(x.caller)
-	known := d.registrations.Get(key)
-	if d.now().Unix() < known.until && known.signOuts == signOuts && x.lease.Issued >= known.since && x.lease.Born == known.born {
+	key, signOuts := x.device(), s.signOuts(x.caller)
+	known := s.registrations.Get(key)
+	if s.now().Unix() < known.until && known.signOuts == signOuts && x.lease.Issued >= known.since && x.lease.Born == known.born {
 		return nil
 	}
 	req := &pb.ConnectDeviceRequest{}
 	x.lease.Describe(req)
-	reply, p := d.await(&entity.Call{Method: d.connect, To: x.caller.Ref(), Caller: x.caller, Req: req}, 0)
-	d.checked(x, p)
+	reply, p := s.await(&entity.Call{Method: s.connect, To: x.caller.Ref(), Caller: x.caller, Req: req}, 0)
+	s.cacheRegistration(x, p)
 	switch {
 	case p != nil && p.Code == entity.Expired.String(): // The client needs a new token. In HTTP, this is Unauthorized.
 		return refuse(entity.Unauthorized, "%s", p.Detail)
@@ -135,16 +135,16 @@ func (d *Door) register(x *exchange) *problem {
 		}
 		return refusal(restricted)
 	}
-	until := d.now().Add(registeredFor).Unix()
-	d.registrations.Update(key, func(r registration) registration {
+	until := s.now().Add(registrationTTL).Unix()
+	s.registrations.Update(key, func(r registration) registration {
 		return registration{until, x.lease.Issued, signOuts, x.lease.Born, r.refusedBefore}
 	})
 	return nil
 }
 
-// checked remembers whether the user's entity has refused a token.
-func (d *Door) checked(x *exchange, p *problem) {
-	d.registrations.Update(x.device(), func(r registration) registration {
+// cacheRegistration remembers whether the user's entity has refused a token.
+func (s *Server) cacheRegistration(x *exchange, p *problem) {
+	s.registrations.Update(x.device(), func(r registration) registration {
 		switch {
 		case p == nil:
 			r.refusedBefore = min(r.refusedBefore, x.lease.Issued)

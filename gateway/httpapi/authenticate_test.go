@@ -14,16 +14,16 @@ import (
 )
 
 // issued returns a request with a token that ann's phone got a while ago.
-func (w *world) issued(tb testing.TB, method, body string, ago time.Duration) *http.Request {
+func (fx *fixture) issued(tb testing.TB, method, body string, ago time.Duration) *http.Request {
 	tb.Helper()
 	now := time.Now()
-	token, err := auth.Mint(w.key, auth.Claims{
+	token, err := auth.Mint(fx.key, auth.Claims{
 		User: "ann", Tenant: "one", Device: "phone", IssuedAt: now.Add(-ago).Unix(), Expires: now.Add(time.Hour).Unix(),
 	})
 	if err != nil {
 		tb.Fatal(err)
 	}
-	r := w.request(tb, method, body)
+	r := fx.request(tb, method, body)
 	r.Header.Set("Authorization", "Bearer "+token)
 	return r
 }
@@ -31,7 +31,7 @@ func (w *world) issued(tb testing.TB, method, body string, ago time.Duration) *h
 // A cached registration is valid for tokens that are not older than the oldest accepted
 // one, until a device of the user is signed out.
 func TestADeviceIsRegisteredAgain(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	for n, c := range []struct {
 		ago     time.Duration
 		signOut bool
@@ -46,10 +46,10 @@ func TestADeviceIsRegisteredAgain(t *testing.T) {
 		{ago: time.Hour, want: 4},
 	} {
 		if c.signOut {
-			w.signOuts.Add(1)
+			fx.signOuts.Add(1)
 		}
-		do(t, w.issued(t, "Messages.Send", hello, c.ago))
-		connects := w.node.asked(connectName)
+		do(t, fx.issued(t, "Messages.Send", hello, c.ago))
+		connects := fx.node.asked(connectName)
 		if len(connects) != c.want {
 			t.Fatalf("request %d: %d connects, want %d", n, len(connects), c.want)
 		}
@@ -61,31 +61,31 @@ func TestADeviceIsRegisteredAgain(t *testing.T) {
 }
 
 func TestADeviceIsRegisteredAgainIfItsTokenHasGotADateOfBirth(t *testing.T) {
-	w := start(t, nil)
-	do(t, w.request(t, "Messages.Send", hello))
+	fx := start(t, nil)
+	do(t, fx.request(t, "Messages.Send", hello))
 	now := time.Now().Unix()
 	token, err := jwt.NewWithClaims(jwt.SigningMethodEdDSA,
-		jwt.MapClaims{"sub": "ann", "tenant": "one", "device": "phone", "iat": now, "exp": now + 3600, "birthdate": "2011-06-15"}).SignedString(w.key)
+		jwt.MapClaims{"sub": "ann", "tenant": "one", "device": "phone", "iat": now, "exp": now + 3600, "birthdate": "2011-06-15"}).SignedString(fx.key)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := w.request(t, "Messages.Send", hello)
+	r := fx.request(t, "Messages.Send", hello)
 	r.Header.Set("Authorization", "Bearer "+token)
 	do(t, r)
-	if connects := w.node.asked(connectName); len(connects) != 2 || connects[1].Req.(*pb.ConnectDeviceRequest).BirthDate != 20110615 {
+	if connects := fx.node.asked(connectName); len(connects) != 2 || connects[1].Req.(*pb.ConnectDeviceRequest).BirthDate != 20110615 {
 		t.Errorf("%d connects, want a second one with the date", len(connects))
 	}
 }
 
 // What a tenant requires can depend on the time.
 func TestADeviceIsRegisteredAgainAfterAnHour(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	for want, wait := range []time.Duration{0, 59 * time.Minute, 2 * time.Minute} {
-		w.mu.Lock()
-		w.clock = w.clock.Add(wait)
-		w.mu.Unlock()
-		do(t, w.request(t, "Messages.Send", hello))
-		if got := len(w.node.asked(connectName)); got != max(1, want) {
+		fx.mu.Lock()
+		fx.clock = fx.clock.Add(wait)
+		fx.mu.Unlock()
+		do(t, fx.request(t, "Messages.Send", hello))
+		if got := len(fx.node.asked(connectName)); got != max(1, want) {
 			t.Errorf("%d connects after another %v, want %d", got, wait, max(1, want))
 		}
 	}
@@ -95,20 +95,20 @@ func TestADeviceIsRegisteredAgainAfterAnHour(t *testing.T) {
 // query.
 func TestADeviceSignedOutDuringAQueryGetsNoResult(t *testing.T) {
 	for _, code := range []entity.Code{entity.Unauthorized, entity.Expired} {
-		w := start(t, nil)
-		out := &strict{node: w.node}
-		w.door.submitter = out
-		w.node.answers(func(c *entity.Call, done func(entity.Result)) {
+		fx := start(t, nil)
+		out := &refusingSubmitter{fakeNode: fx.node}
+		fx.server.submitter = out
+		fx.node.answers(func(c *entity.Call, done func(entity.Result)) {
 			out.refuse.Store(entity.Errorf(code, "this device was signed out"))
-			w.signOuts.Add(1)
+			fx.signOuts.Add(1)
 			ordinary(c, done)
 		})
-		resp, body := do(t, w.request(t, "Messages.Send", hello))
+		resp, body := do(t, fx.request(t, "Messages.Send", hello))
 		if resp.StatusCode != http.StatusOK {
 			t.Errorf("a command that was done is answered with %d: %s", resp.StatusCode, body)
 		}
 		out.refuse.Store(nil)
-		resp, body = do(t, w.request(t, "Messages.History", `{"conversation_id":5}`))
+		resp, body = do(t, fx.request(t, "Messages.History", `{"conversation_id":5}`))
 		wantProblem(t, resp, body, http.StatusUnauthorized, "unauthorized")
 	}
 }
@@ -116,35 +116,35 @@ func TestADeviceSignedOutDuringAQueryGetsNoResult(t *testing.T) {
 // Somebody who does not meet a requirement can only find out what it is, meet it, and use their
 // rights.
 func TestARestrictedUserCanCallFewMethods(t *testing.T) {
-	w := start(t, nil)
-	born := &strict{node: w.node}
+	fx := start(t, nil)
+	born := &refusingSubmitter{fakeNode: fx.node}
 	born.refuse.Store(entity.Errorf(entity.Restricted, "say when you were born"))
-	w.door.submitter = born
-	resp, body := do(t, w.request(t, "Messages.Send", hello))
+	fx.server.submitter = born
+	resp, body := do(t, fx.request(t, "Messages.Send", hello))
 	if p := wantProblem(t, resp, body, http.StatusForbidden, "restricted"); p.Detail != "say when you were born" {
 		t.Errorf("detail = %q, want what is required", p.Detail)
 	}
 	for _, method := range []string{"Devices.Requirements", "Devices.SignOut", "Ages.Declare", "Consents.Withdraw"} {
-		if resp, body := do(t, w.request(t, method, "{}")); resp.StatusCode != http.StatusOK {
+		if resp, body := do(t, fx.request(t, method, "{}")); resp.StatusCode != http.StatusOK {
 			t.Errorf("%s: %d %s", method, resp.StatusCode, body)
 		}
 	}
 	born.refuse.Store(nil) // They have said it.
-	if resp, body := do(t, w.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
+	if resp, body := do(t, fx.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
 		t.Errorf("Messages.Send: %d %s", resp.StatusCode, body)
 	}
 }
 
 // A thief sends requests all the time, and a user has one limit for all devices.
 func TestAThiefCanAlwaysBeSignedOut(t *testing.T) {
-	w := start(t, nil)
-	w.mu.Lock()
-	ratelimit.RequestsPerMinute.Set(&w.policy, 30)
-	ratelimit.RequestBurst.Set(&w.policy, 1)
-	w.mu.Unlock()
+	fx := start(t, nil)
+	fx.mu.Lock()
+	ratelimit.RequestsPerMinute.Set(&fx.policy, 30)
+	ratelimit.RequestBurst.Set(&fx.policy, 1)
+	fx.mu.Unlock()
 	call := func(device, method, body string) int {
-		r := w.request(t, method, body)
-		r.Header.Set("Authorization", "Bearer "+w.token(t, "one", "ann", device))
+		r := fx.request(t, method, body)
+		r.Header.Set("Authorization", "Bearer "+fx.token(t, "one", "ann", device))
 		resp, _ := do(t, r)
 		return resp.StatusCode
 	}
@@ -166,14 +166,14 @@ func TestAThiefCanAlwaysBeSignedOut(t *testing.T) {
 
 // The phone has signed in again, and a thief has its old token.
 func TestADeadTokenDoesNotUseUpTheLimitOfItsUser(t *testing.T) {
-	w := start(t, nil)
-	w.mu.Lock()
-	ratelimit.RequestsPerMinute.Set(&w.policy, 30)
-	ratelimit.RequestBurst.Set(&w.policy, 3)
-	w.mu.Unlock()
-	out := &strict{node: w.node}
-	w.door.submitter = out
-	stolen := w.issued(t, "Messages.Send", "", time.Hour)
+	fx := start(t, nil)
+	fx.mu.Lock()
+	ratelimit.RequestsPerMinute.Set(&fx.policy, 30)
+	ratelimit.RequestBurst.Set(&fx.policy, 3)
+	fx.mu.Unlock()
+	out := &refusingSubmitter{fakeNode: fx.node}
+	fx.server.submitter = out
+	stolen := fx.issued(t, "Messages.Send", "", time.Hour)
 	for range 2 {
 		out.refuse.Store(entity.Errorf(entity.Unauthorized, "this device was signed out"))
 		for range 4 {
@@ -182,7 +182,7 @@ func TestADeadTokenDoesNotUseUpTheLimitOfItsUser(t *testing.T) {
 		resp, body := do(t, stolen)
 		wantProblem(t, resp, body, http.StatusTooManyRequests, "exhausted")
 		out.refuse.Store(nil)
-		if resp, body := do(t, w.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
+		if resp, body := do(t, fx.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
 			t.Fatalf("status = %d for the owner, want 200: %s", resp.StatusCode, body)
 		}
 	}

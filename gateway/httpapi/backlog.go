@@ -14,9 +14,9 @@ import (
 
 const (
 	// maxBacklog bounds their bytes, like those of requests in progress.
-	maxBacklog = ratelimit.MaxHeld
-	// leastCounted leaves out the small ones. The kernel takes them at once.
-	leastCounted = 16 << 10
+	maxBacklog = ratelimit.MaxInFlightBytes
+	// minBacklogBytes leaves out the small ones. The kernel takes them at once.
+	minBacklogBytes = 16 << 10
 )
 
 // A backlog has the connections with such a body or response, the oldest first. The listener's mu guards it.
@@ -25,18 +25,18 @@ type backlog struct {
 	bytes int
 }
 
-// A debt is what one connection has in the backlog.
-type debt struct {
+// A backlogEntry is what one connection has in the backlog.
+type backlogEntry struct {
 	shared bool // The body of its response is the same for all, and takes no memory of its own.
 	left   int  // Bytes of the response that are not written. Only the goroutine of the connection uses these two.
 
-	bytes int           // The listener's mu guards these two.
-	place *list.Element // In the backlog; nil: there is no debt.
+	bytes   int           // The listener's mu guards these two.
+	element *list.Element // In the backlog; nil: there is no debt.
 }
 
-// owe sets the bytes that a connection has in the backlog.
-func (c *conn) owe(bytes int) {
-	if bytes < leastCounted {
+// setBacklog sets the bytes that a connection has in the backlog.
+func (c *conn) setBacklog(bytes int) {
+	if bytes < minBacklogBytes {
 		return
 	}
 	l := c.listener
@@ -45,40 +45,40 @@ func (c *conn) owe(bytes int) {
 	if _, there := l.conns[c]; !there {
 		return
 	}
-	if c.debt.place == nil {
-		c.debt.bytes, c.debt.place = 0, l.backlog.conns.PushBack(c)
+	if c.backlog.element == nil {
+		c.backlog.bytes, c.backlog.element = 0, l.backlog.conns.PushBack(c)
 	}
-	l.backlog.bytes, c.debt.bytes = l.backlog.bytes+bytes-c.debt.bytes, bytes
+	l.backlog.bytes, c.backlog.bytes = l.backlog.bytes+bytes-c.backlog.bytes, bytes
 	for l.backlog.bytes > maxBacklog && l.backlog.conns.Len() > 1 {
-		l.cut(l.backlog.conns.Front().Value.(*conn))
+		l.evictLocked(l.backlog.conns.Front().Value.(*conn))
 	}
 }
 
-// oweResponse counts a response until it is written.
-func (c *conn) oweResponse(ctx *fasthttp.RequestCtx) {
-	if !c.debt.shared && !ctx.IsHead() && !ctx.Response.IsBodyStream() && len(ctx.Response.Body()) >= leastCounted {
-		c.debt.left = len(ctx.Response.Body())
-		c.owe(c.debt.left)
+// trackResponse counts a response until it is written.
+func (c *conn) trackResponse(ctx *fasthttp.RequestCtx) {
+	if !c.backlog.shared && !ctx.IsHead() && !ctx.Response.IsBodyStream() && len(ctx.Response.Body()) >= minBacklogBytes {
+		c.backlog.left = len(ctx.Response.Body())
+		c.setBacklog(c.backlog.left)
 	}
-	c.debt.shared = false
+	c.backlog.shared = false
 }
 
 // Write also ends the debt, with its last bytes.
 func (c *conn) Write(b []byte) (n int, err error) {
-	if n, err = c.Conn.Write(b); c.debt.left > 0 {
-		if c.debt.left -= n; c.debt.left <= 0 {
+	if n, err = c.Conn.Write(b); c.backlog.left > 0 {
+		if c.backlog.left -= n; c.backlog.left <= 0 {
 			c.listener.mu.Lock()
 			defer c.listener.mu.Unlock()
-			c.listener.settle(c)
+			c.listener.clearBacklog(c)
 		}
 	}
 	return n, err
 }
 
-// settle ends the debt of a connection, if it has one. The caller holds mu.
-func (l *listener) settle(c *conn) {
-	if c.debt.place != nil {
-		l.backlog.conns.Remove(c.debt.place)
-		l.backlog.bytes, c.debt.place = l.backlog.bytes-c.debt.bytes, nil
+// clearBacklog ends the debt of a connection, if it has one. The caller holds mu.
+func (l *listener) clearBacklog(c *conn) {
+	if c.backlog.element != nil {
+		l.backlog.conns.Remove(c.backlog.element)
+		l.backlog.bytes, c.backlog.element = l.backlog.bytes-c.backlog.bytes, nil
 	}
 }

@@ -10,20 +10,20 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// server is a fasthttp server with a limited listener and an orderly shutdown.
-type server struct {
-	http   *fasthttp.Server
-	limits limits
-	crowd  crowd
+// baseServer is a fasthttp server with a limited listener and an orderly shutdown.
+type baseServer struct {
+	http        *fasthttp.Server
+	limits      limits
+	connMetrics connMetrics
 
 	mu      sync.Mutex // guards the fields below
 	ln      *listener
 	stopped bool
 }
 
-func newServer(http *fasthttp.Server, l limits, c crowd) *server {
-	http.Handler = oneByOne(http.Handler)
-	return &server{http: http, limits: l, crowd: c}
+func newBaseServer(http *fasthttp.Server, l limits, c connMetrics) *baseServer {
+	http.Handler = withoutPipelining(http.Handler)
+	return &baseServer{http: http, limits: l, connMetrics: c}
 }
 
 // settings returns the fasthttp settings that all servers of this package have in common.
@@ -36,20 +36,20 @@ func settings(read, idle, write time.Duration) *fasthttp.Server {
 		NoDefaultContentType:         true,
 		NoDefaultServerHeader:        true,
 		SecureErrorLogMessage:        true,
-		Logger:                       mute{},
+		Logger:                       discardLogger{},
 	}
 }
 
-// mute discards fasthttp's log, which may contain header fields and therefore tokens. Its
+// discardLogger discards fasthttp's log, which may contain header fields and therefore tokens. Its
 // errors also appear in responses, in metrics or as the result of Serve.
-type mute struct{}
+type discardLogger struct{}
 
-func (mute) Printf(string, ...any) {}
+func (discardLogger) Printf(string, ...any) {}
 
 // serve serves ln until shutdown, or until ln fails.
-func (s *server) serve(ln net.Listener) error {
+func (s *baseServer) serve(ln net.Listener) error {
 	s.mu.Lock()
-	limited := newListener(ln, s.limits, s.crowd)
+	limited := newListener(ln, s.limits, s.connMetrics)
 	s.ln = limited
 	stopped := s.stopped
 	s.mu.Unlock()
@@ -63,7 +63,7 @@ func (s *server) serve(ln net.Listener) error {
 }
 
 // shutdown ends serve. See Door.Shutdown.
-func (s *server) shutdown(ctx context.Context) error {
+func (s *baseServer) shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	s.stopped = true
 	ln := s.ln
@@ -74,7 +74,7 @@ func (s *server) shutdown(ctx context.Context) error {
 	err := s.http.ShutdownWithContext(ctx)
 	// fasthttp does not close the connections whose requests take too long. And it may not
 	// have registered a new listener yet. So shut closes both.
-	if cut := ln.shut(); err != nil {
+	if cut := ln.closeAll(); err != nil {
 		return fmt.Errorf("shut down http: %w; %d connections were closed early", err, cut)
 	}
 	return nil

@@ -16,14 +16,14 @@ import (
 // BenchmarkQuery measures one query in the handler, from bytes to bytes, without a socket
 // and with a Submitter that answers at once.
 func BenchmarkQuery(b *testing.B) {
-	w := prepare(b, nil)
-	w.door.submitter = quick{&pb.HistoryResponse{MoreBefore: true}}
+	fx := prepare(b, nil)
+	fx.server.submitter = staticSubmitter{&pb.HistoryResponse{MoreBefore: true}}
 	body := `{"conversation_id":5,"limit":50}`
 	raw := []byte("POST /v1/Messages.History HTTP/1.1\r\nHost: localhost:8080\r\nUser-Agent: curl/8\r\nAccept: */*\r\n" +
-		"Authorization: Bearer " + w.token(b, "one", "ann", "phone") + "\r\nContent-Type: application/json\r\n" +
+		"Authorization: Bearer " + fx.token(b, "one", "ann", "phone") + "\r\nContent-Type: application/json\r\n" +
 		"Content-Length: 32\r\n\r\n" + body)
 	var ctx fasthttp.RequestCtx
-	ctx.Init2(&conn{Conn: nowhere{}, listener: &listener{}}, nil, true)
+	ctx.Init2(&conn{Conn: nopConn{}, listener: &listener{}}, nil, true)
 	in := bytes.NewReader(raw)
 	buffered := bufio.NewReaderSize(in, 8<<10)
 	out := bufio.NewWriterSize(discard{}, 4<<10)
@@ -37,7 +37,7 @@ func BenchmarkQuery(b *testing.B) {
 			b.Fatal(err)
 		}
 		ctx.Request.SetBodyStream(buffered, len(body))
-		w.door.serve(&ctx)
+		fx.server.serve(&ctx)
 		if ctx.Response.StatusCode() != fasthttp.StatusOK {
 			b.Fatalf("%d %s", ctx.Response.StatusCode(), ctx.Response.Body())
 		}
@@ -47,15 +47,17 @@ func BenchmarkQuery(b *testing.B) {
 	}
 }
 
-// quick answers every call with one page.
-type quick struct{ page *pb.HistoryResponse }
+// staticSubmitter answers every call with one page.
+type staticSubmitter struct{ page *pb.HistoryResponse }
 
-func (q quick) Submit(_ *entity.Call, done func(entity.Result)) { done(entity.Result{Reply: q.page}) }
+func (q staticSubmitter) Submit(_ *entity.Call, done func(entity.Result)) {
+	done(entity.Result{Reply: q.page})
+}
 
-// nowhere is a connection without a socket.
-type nowhere struct{ net.Conn }
+// nopConn is a connection without a socket.
+type nopConn struct{ net.Conn }
 
-func (nowhere) SetReadDeadline(time.Time) error { return nil }
+func (nopConn) SetReadDeadline(time.Time) error { return nil }
 
 // discard is a socket that accepts everything and stores nothing.
 type discard struct{}

@@ -21,21 +21,21 @@ const (
 	// maxOpenBytes bounds the body of a method that needs no token. 16 KiB: the answer of the largest
 	// passkey has a third of that.
 	maxOpenBytes = 16 << 10
-	// leastBufferBytes is enough for a usual message.
-	leastBufferBytes = 512
+	// minBufferBytes is enough for a usual message.
+	minBufferBytes = 512
 )
 
 // slowBody is the time after which a server key is checked again: it may have been revoked meanwhile.
 const slowBody = 100 * time.Millisecond
 
-// received reads the body of a request. This happens after authentication, so that an
+// withBody reads the body of a request. This happens after authentication, so that an
 // unauthenticated client can make the server store no more than a header. Until the body is there,
 // the connection can be closed to make room: no limit of its user has counted it yet.
-func (d *Door) received(next step) step {
+func (s *Server) withBody(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		b := bodies.Get().(*buffer)
 		defer func() {
-			if *b = (*b)[:0]; cap(*b) < leastCounted { // A larger one would be held without being counted.
+			if *b = (*b)[:0]; cap(*b) < minBacklogBytes { // A larger one would be held without being counted.
 				bodies.Put(b)
 			}
 		}()
@@ -43,15 +43,15 @@ func (d *Door) received(next step) step {
 		if x.route.method.Open {
 			most = maxOpenBytes
 		} else if x.route.ai {
-			most = maxInquiryBytes
+			most = maxAIRequestBytes
 		}
-		if err := c.SetReadDeadline(time.Now().Add(d.cfg.BodyTimeout)); err != nil {
+		if err := c.SetReadDeadline(time.Now().Add(s.cfg.BodyTimeout)); err != nil {
 			return invalidBody() // The connection was just closed to make room for another.
 		}
-		if p := receive(b, &x.ctx.Request, most, c.owe); p != nil {
+		if p := receive(b, &x.ctx.Request, most, c.setBacklog); p != nil {
 			return p
 		}
-		c.work()
+		c.markBusy()
 		if x.allowed != nil && time.Since(x.began) > slowBody {
 			if p := x.allowed(); p != nil {
 				return p
@@ -75,7 +75,7 @@ func receive(b *buffer, r *fasthttp.Request, most int, takes func(bytes int)) *p
 	err := b.fill(r.BodyStream(), most+1, takes)
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return tardy()
+		return requestTimeout()
 	case len(*b) > most:
 		return largeBody(most)
 	case err != nil, announced >= 0 && len(*b) != announced: // fasthttp does not notice if the stream ends before the body.
@@ -92,7 +92,7 @@ type buffer []byte
 func (b *buffer) fill(r io.Reader, most int, takes func(bytes int)) error {
 	for len(*b) < most {
 		if len(*b) == cap(*b) {
-			*b = append(make(buffer, 0, min(most, max(leastBufferBytes, 2*len(*b)))), *b...)
+			*b = append(make(buffer, 0, min(most, max(minBufferBytes, 2*len(*b)))), *b...)
 			takes(cap(*b))
 		}
 		n, err := r.Read((*b)[len(*b):min(most, cap(*b))])
@@ -118,6 +118,6 @@ func invalidBody() *problem {
 	return p
 }
 
-func tardy() *problem {
+func requestTimeout() *problem {
 	return newProblem(fasthttp.StatusRequestTimeout, entity.Expired.String(), "the request did not arrive in time")
 }

@@ -19,29 +19,29 @@ import (
 // one row, and they would shut out everybody whose calendar the same provider keeps.
 var calendarRate = ratelimit.Rate{Each: 30 * time.Second, Burst: 20}
 
-// A subscriber is a program that asks for a calendar.
-type subscriber struct {
+// A calendarClient is a program that asks for a calendar.
+type calendarClient struct {
 	from     netip.Prefix
 	calendar conversation.CalendarAddress
 }
 
 // addCalendars adds the route of all calendars. Their paths are secrets, so they need no token. clients returns where
 // tenants have the web client, for links to it; nil: it is not served.
-func (d *Door) addCalendars(clients func() []Site) {
-	buckets := ratelimit.NewBuckets[subscriber]()
-	d.addRoute(conversation.CalendarPath, "calendar", func(x *exchange) *problem {
-		address, owner, p := d.calendarOf(x, buckets)
+func (s *Server) addCalendars(clients func() []Site) {
+	buckets := ratelimit.NewBuckets[calendarClient]()
+	s.addRoute(conversation.CalendarPath, "calendar", func(x *exchange) *problem {
+		address, owner, p := s.calendarOf(x, buckets)
 		if p != nil {
 			return p
 		}
-		reply, p := d.readCalendar(owner, &pb.ReadCalendarRequest{TribeId: address.Tribe, Client: clientOf(clients, owner.Tenant)})
+		reply, p := s.readCalendar(owner, &pb.ReadCalendarRequest{TribeId: address.Tribe, Client: clientOf(clients, owner.Tenant)})
 		if p != nil {
 			return p
 		}
 		body := []byte(reply.(*pb.ReadCalendarResponse).Calendar)
 		x.ctx.Response.Header.Set("X-Robots-Tag", "noindex")
 		x.ctx.Response.Header.Set(fasthttp.HeaderCacheControl, "private, no-cache")
-		if !x.has(tagOf(body)) {
+		if !x.matchETag(etagOf(body)) {
 			x.ctx.SetContentType("text/calendar; charset=utf-8")
 			x.ctx.Response.SetBodyRaw(body)
 		}
@@ -50,18 +50,18 @@ func (d *Door) addCalendars(clients func() []Site) {
 }
 
 // calendarOf returns the calendar that a request names and its owner, unless it is asked for too often.
-func (d *Door) calendarOf(x *exchange, buckets ratelimit.Buckets[subscriber]) (address conversation.CalendarAddress, owner entity.Caller, p *problem) {
-	address, ok := conversation.ParseCalendarPath(conversation.CalendarPath + x.last())
-	owner = ratelimit.Stranger(address.Owner.Tenant, d.client(x))
+func (s *Server) calendarOf(x *exchange, buckets ratelimit.Buckets[calendarClient]) (address conversation.CalendarAddress, owner entity.Caller, p *problem) {
+	address, ok := conversation.ParseCalendarPath(conversation.CalendarPath + x.lastSegment())
+	owner = ratelimit.AnonymousCaller(address.Owner.Tenant, s.client(x))
 	reply, p := proto.Message(nil), refusal(conversation.ErrCalendarNotFound())
-	if ok && d.policy(owner.Tenant) != nil {
-		reply, p = d.ask(owner, &pb.CalendarOwnerRequest{User: address.Owner.ID, TribeId: address.Tribe, Proof: address.Secret[:]})
+	if ok && s.policy(owner.Tenant) != nil {
+		reply, p = s.query(owner, &pb.CalendarOwnerRequest{User: address.Owner.ID, TribeId: address.Tribe, Proof: address.Secret[:]})
 	}
 	if p != nil {
 		return address, owner, p
 	}
-	if wait := buckets.Take(subscriber{ratelimit.AddressOf(d.client(x)), address}, calendarRate, d.now()); wait > 0 {
-		return address, owner, later(wait, "this calendar is asked for too often; once an hour is enough")
+	if wait := buckets.Take(calendarClient{ratelimit.AddressOf(s.client(x)), address}, calendarRate, s.now()); wait > 0 {
+		return address, owner, tooManyRequests(wait, "this calendar is asked for too often; once an hour is enough")
 	}
 	owner.User, owner.Number = reply.(*pb.CalendarOwnerResponse).UserId, address.Owner.ID
 	return address, owner, nil
@@ -69,16 +69,16 @@ func (d *Door) calendarOf(x *exchange, buckets ratelimit.Buckets[subscriber]) (a
 
 // readCalendar applies the request limit to all calendars of a person together, whichever address asks. It is not the person's
 // own, or whoever has the address could lock them out.
-func (d *Door) readCalendar(owner entity.Caller, req *pb.ReadCalendarRequest) (proto.Message, *problem) {
+func (s *Server) readCalendar(owner entity.Caller, req *pb.ReadCalendarRequest) (proto.Message, *problem) {
 	programs := ratelimit.CalendarsOf(owner)
-	if wait := d.requests.Take(programs, d.policy(owner.Tenant), d.now()); wait > 0 {
-		return nil, later(wait, "the calendars of this person are asked for too often; once an hour is enough")
+	if wait := s.requests.Take(programs, s.policy(owner.Tenant), s.now()); wait > 0 {
+		return nil, tooManyRequests(wait, "the calendars of this person are asked for too often; once an hour is enough")
 	}
-	c, refused := d.registry.NewInternalCall(owner, req)
+	c, refused := s.registry.NewInternalCall(owner, req)
 	if refused != nil {
 		return nil, refusal(refused)
 	}
-	return d.awaitFor(programs, c, 0)
+	return s.awaitFor(programs, c, 0)
 }
 
 func clientOf(clients func() []Site, t entity.Tenant) string {
@@ -92,18 +92,18 @@ func clientOf(clients func() []Site, t entity.Tenant) string {
 	return ""
 }
 
-// later refuses a request that can be repeated after a time.
-func later(wait time.Duration, sentence string) *problem {
+// tooManyRequests refuses a request that can be repeated after a time.
+func tooManyRequests(wait time.Duration, sentence string) *problem {
 	p := refuse(entity.Exhausted, "%s", sentence)
 	p.retryAfter = wait
 	return p
 }
 
-// ask runs a query of the gateway's own.
-func (d *Door) ask(caller entity.Caller, req proto.Message) (proto.Message, *problem) {
-	c, refused := d.registry.NewInternalCall(caller, req)
+// query runs a query of the gateway's own.
+func (s *Server) query(caller entity.Caller, req proto.Message) (proto.Message, *problem) {
+	c, refused := s.registry.NewInternalCall(caller, req)
 	if refused != nil {
 		return nil, refusal(refused)
 	}
-	return d.await(c, 0)
+	return s.await(c, 0)
 }

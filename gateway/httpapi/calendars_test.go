@@ -12,14 +12,14 @@ import (
 
 // Whoever has the address of a calendar must not use up the requests of its owner, who could then not even close it.
 func TestTheCalendarsOfAPersonShareARequestLimitOfTheirOwn(t *testing.T) {
-	w := start(t, nil)
-	w.mu.Lock()
-	ratelimit.RequestsPerMinute.Set(&w.policy, 60)
-	ratelimit.RequestBurst.Set(&w.policy, 5)
-	w.mu.Unlock()
-	do(t, w.request(t, "Messages.Send", hello))
-	owner := w.node.asked("Messages.Send")[0].Caller
-	w.node.answers(func(c *entity.Call, done func(entity.Result)) {
+	fx := start(t, nil)
+	fx.mu.Lock()
+	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)
+	ratelimit.RequestBurst.Set(&fx.policy, 5)
+	fx.mu.Unlock()
+	do(t, fx.request(t, "Messages.Send", hello))
+	owner := fx.node.asked("Messages.Send")[0].Caller
+	fx.node.answers(func(c *entity.Call, done func(entity.Result)) {
 		switch c.Req.(type) {
 		case *pb.CalendarOwnerRequest:
 			done(entity.Result{Reply: &pb.CalendarOwnerResponse{UserId: owner.User}})
@@ -30,7 +30,7 @@ func TestTheCalendarsOfAPersonShareARequestLimitOfTheirOwn(t *testing.T) {
 		}
 	})
 	for tribe, want := range []int{http.StatusOK, http.StatusTooManyRequests} {
-		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+w.addr+conversation.CalendarAddress{Owner: owner.Ref(), Tribe: uint64(tribe)}.Path(), nil)
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+fx.addr+conversation.CalendarAddress{Owner: owner.Ref(), Tribe: uint64(tribe)}.Path(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +38,7 @@ func TestTheCalendarsOfAPersonShareARequestLimitOfTheirOwn(t *testing.T) {
 			t.Errorf("calendar %d: status = %d, want %d: %s", tribe, resp.StatusCode, want, body)
 		}
 	}
-	if resp, body := do(t, w.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
+	if resp, body := do(t, fx.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
 		t.Errorf("the owner gets %d, want 200: %s", resp.StatusCode, body)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// called turns the request into a call and the call's result into the response.
-func (d *Door) called(x *exchange) *problem {
+// serveCall turns the request into a call and the call's result into the response.
+func (s *Server) serveCall(x *exchange) *problem {
 	in, out, p := negotiate(&x.ctx.Request.Header, len(x.body))
 	if p != nil {
 		return p
@@ -23,29 +23,29 @@ func (d *Door) called(x *exchange) *problem {
 	if err != nil {
 		return refusal(entity.Public(err))
 	}
-	if p := x.route.takeKey(&x.ctx.Request.Header, req); p != nil {
+	if p := x.route.applyIdempotencyKey(&x.ctx.Request.Header, req); p != nil {
 		return p
 	}
-	reply, p := d.run(x, req, size)
+	reply, p := s.run(x, req, size)
 	if p != nil {
 		return p
 	}
 	body, err := out.payload.Append(x.ctx.Response.SwapBody(nil)[:0], reply)
 	x.ctx.Response.SwapBody(body)
 	if err != nil {
-		d.log.Error("http reply cannot be encoded", "method", x.route.name, "as", out.name)
-		return x.broken()
+		s.log.Error("http reply cannot be encoded", "method", x.route.name, "as", out.name)
+		return x.internalError()
 	}
 	x.ctx.SetContentType(out.name)
 	return nil
 }
 
 // run has a request answered by its entity, or by the gateway.
-func (d *Door) run(x *exchange, req proto.Message, size int) (proto.Message, *problem) {
+func (s *Server) run(x *exchange, req proto.Message, size int) (proto.Message, *problem) {
 	if x.route.method.Gateway {
-		return d.visit(x, req)
+		return s.callHandler(x, req)
 	}
-	c, refused := d.registry.NewCall(x.route.method, x.caller, req)
+	c, refused := s.registry.NewCall(x.route.method, x.caller, req)
 	if refused != nil {
 		return nil, refusal(refused)
 	}
@@ -56,32 +56,32 @@ func (d *Door) run(x *exchange, req proto.Message, size int) (proto.Message, *pr
 	c.Canceled = answered.Load
 	x.begun = !c.Method.ReadOnly()
 	defer answered.Store(true)
-	return d.await(c, size)
+	return s.await(c, size)
 }
 
 // await runs a call and waits for its result, which is durable by then. Meanwhile the
 // connection uses only its goroutine. size is the memory that the request needs, in
 // bytes.
-func (d *Door) await(c *entity.Call, size int) (proto.Message, *problem) {
-	return d.awaitFor(ratelimit.UserOf(c.Caller), c, size)
+func (s *Server) await(c *entity.Call, size int) (proto.Message, *problem) {
+	return s.awaitFor(ratelimit.UserOf(c.Caller), c, size)
 }
 
 // awaitFor is await for a call that counts against the limits of somebody else than its caller.
-func (d *Door) awaitFor(user ratelimit.User, c *entity.Call, size int) (proto.Message, *problem) {
-	if refused := d.requests.Guess(c, d.policy(c.Caller.Tenant), d.now); refused != nil {
+func (s *Server) awaitFor(user ratelimit.User, c *entity.Call, size int) (proto.Message, *problem) {
+	if refused := s.requests.TakeLookup(c, s.policy(c.Caller.Tenant), s.now); refused != nil {
 		return nil, refusal(refused)
 	}
 	size += c.Method.Borrows
-	if refused := d.requests.Hold(user, size); refused != nil {
+	if refused := s.requests.ReserveMemory(user, size); refused != nil {
 		return nil, refusal(refused)
 	}
 	done := make(chan entity.Result, 1) // Buffered: after a timeout, nobody receives the result.
-	d.submitter.Submit(c, func(r entity.Result) {
-		d.requests.LetGo(user, size)
-		d.requests.Charge(user.Calling(c.Method), d.policy(c.Caller.Tenant), r, d.now)
+	s.submitter.Submit(c, func(r entity.Result) {
+		s.requests.ReleaseMemory(user, size)
+		s.requests.Charge(user.ForMethod(c.Method), s.policy(c.Caller.Tenant), r, s.now)
 		done <- r
 	})
-	late := time.NewTimer(d.cfg.CallTimeout)
+	late := time.NewTimer(s.cfg.CallTimeout)
 	defer late.Stop()
 	select {
 	case r := <-done:
@@ -97,9 +97,9 @@ func (d *Door) awaitFor(user ratelimit.User, c *entity.Call, size int) (proto.Me
 	}
 }
 
-// takeKey sets the request id from the header field Idempotency-Key, which generic
+// applyIdempotencyKey sets the request id from the header field Idempotency-Key, which generic
 // clients and proxies support. Queries have no request id.
-func (r *route) takeKey(h *fasthttp.RequestHeader, req proto.Message) *problem {
+func (r *route) applyIdempotencyKey(h *fasthttp.RequestHeader, req proto.Message) *problem {
 	key := string(h.Peek("Idempotency-Key"))
 	if key == "" || r.requestID == nil {
 		return nil

@@ -22,15 +22,15 @@ import (
 const hello = `{"conversation_id":5,"request_id":"r1","content":{"text":{"text":"hello"}}}`
 
 func TestACallInJSON(t *testing.T) {
-	w := start(t, nil)
-	resp, body := do(t, w.request(t, "Messages.Send", hello))
+	fx := start(t, nil)
+	resp, body := do(t, fx.request(t, "Messages.Send", hello))
 	if resp.StatusCode != http.StatusOK || resp.Header.Get("Content-Type") != "application/json" {
 		t.Fatalf("status = %d, Content-Type %q: %s", resp.StatusCode, resp.Header.Get("Content-Type"), body)
 	}
 	if want := `{"seq":7,"at":1700000000000}`; string(body) != want {
 		t.Errorf("body = %s, want %s", body, want)
 	}
-	c := w.node.asked("Messages.Send")[0]
+	c := fx.node.asked("Messages.Send")[0]
 	if want := entity.Conversation(1, 5); c.To != want {
 		t.Errorf("To = %v, want %v", c.To, want)
 	}
@@ -43,13 +43,13 @@ func TestACallInJSON(t *testing.T) {
 }
 
 func TestACallInProtobuf(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	req, err := proto.Marshal(&pb.SendRequest{ConversationId: 5, RequestId: "r1"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"application/protobuf", "application/x-protobuf"} {
-		r := w.request(t, "Messages.Send", string(req))
+		r := fx.request(t, "Messages.Send", string(req))
 		r.Header.Set("Content-Type", name)
 		resp, body := do(t, r)
 		var reply pb.SendResponse
@@ -63,8 +63,8 @@ func TestACallInProtobuf(t *testing.T) {
 }
 
 func TestTheClientChoosesTheTypeOfTheResponse(t *testing.T) {
-	w := start(t, nil)
-	r := w.request(t, "Messages.Send", hello)
+	fx := start(t, nil)
+	r := fx.request(t, "Messages.Send", hello)
 	r.Header.Set("Accept", "application/protobuf")
 	resp, body := do(t, r)
 	var reply pb.SendResponse
@@ -74,8 +74,8 @@ func TestTheClientChoosesTheTypeOfTheResponse(t *testing.T) {
 }
 
 func TestAnEmptyBodyIsAnEmptyRequest(t *testing.T) {
-	w := start(t, nil)
-	r := w.request(t, "Messages.History", "")
+	fx := start(t, nil)
+	r := fx.request(t, "Messages.History", "")
 	r.Header.Del("Content-Type")
 	resp, body := do(t, r)
 	// The request was accepted: the registry requires a conversation id.
@@ -86,10 +86,10 @@ func TestAnEmptyBodyIsAnEmptyRequest(t *testing.T) {
 }
 
 func TestEveryCodeHasItsStatus(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	for code := entity.Internal; code <= entity.Unknown; code++ {
-		w.node.answers(refusing(entity.Errorf(code, "a sentence about %v", code)))
-		resp, body := do(t, w.request(t, "Messages.Send", hello))
+		fx.node.answers(refusing(entity.Errorf(code, "a sentence about %v", code)))
+		resp, body := do(t, fx.request(t, "Messages.Send", hello))
 		p := wantProblem(t, resp, body, code.HTTP(), code.String())
 		if want := "a sentence about " + code.String(); p.Detail != want {
 			t.Errorf("detail = %q, want %q", p.Detail, want)
@@ -105,7 +105,7 @@ func TestEveryCodeHasItsStatus(t *testing.T) {
 }
 
 func TestWrongUseOfHTTP(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	cases := []struct {
 		name   string
 		change func(*http.Request)
@@ -143,7 +143,7 @@ func TestWrongUseOfHTTP(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			r := w.request(t, "Messages.Send", hello)
+			r := fx.request(t, "Messages.Send", hello)
 			c.change(r)
 			resp, body := do(t, r)
 			p := wantProblem(t, resp, body, c.status, c.code)
@@ -158,7 +158,7 @@ func TestWrongUseOfHTTP(t *testing.T) {
 			}
 		})
 	}
-	if got := w.node.asked("Messages.Send"); len(got) > 0 {
+	if got := fx.node.asked("Messages.Send"); len(got) > 0 {
 		t.Errorf("%d of these were called, want none", len(got))
 	}
 }
@@ -171,9 +171,9 @@ func body(s string) func(*http.Request) {
 }
 
 func TestInternalMethodsAreHidden(t *testing.T) {
-	w := start(t, nil)
-	_, none := do(t, w.request(t, "Devices.Disconnect", "{}"))
-	_, internal := do(t, w.request(t, "Devices.Connect", "{}"))
+	fx := start(t, nil)
+	_, none := do(t, fx.request(t, "Devices.Disconnect", "{}"))
+	_, internal := do(t, fx.request(t, "Devices.Connect", "{}"))
 	var a, b problem
 	if err := json.Unmarshal(none, &a); err != nil {
 		t.Fatal(err)
@@ -203,8 +203,8 @@ func TestIdempotencyKey(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			w := start(t, nil)
-			r := w.request(t, c.method, c.body)
+			fx := start(t, nil)
+			r := fx.request(t, c.method, c.body)
 			if c.key != "" {
 				r.Header.Set("Idempotency-Key", c.key)
 			}
@@ -212,7 +212,7 @@ func TestIdempotencyKey(t *testing.T) {
 			if resp.StatusCode != c.status {
 				t.Fatalf("status = %d, want %d: %s", resp.StatusCode, c.status, body)
 			}
-			calls := w.node.asked(c.method)
+			calls := fx.node.asked(c.method)
 			if len(calls) != 200/c.status {
 				t.Fatalf("%d calls, want %d", len(calls), 200/c.status)
 			}
@@ -224,11 +224,11 @@ func TestIdempotencyKey(t *testing.T) {
 }
 
 func TestAUserIsRegisteredOnce(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	for range 3 {
-		do(t, w.request(t, "Messages.Send", hello))
+		do(t, fx.request(t, "Messages.Send", hello))
 	}
-	connects := w.node.asked(connectName)
+	connects := fx.node.asked(connectName)
 	if len(connects) != 1 {
 		t.Fatalf("%d connects, want 1", len(connects))
 	}
@@ -237,27 +237,27 @@ func TestAUserIsRegisteredOnce(t *testing.T) {
 	}
 	// Another device, and a user with the same name in another tenant, are registered
 	// separately.
-	for _, token := range []string{w.token(t, "one", "ann", "laptop"), w.token(t, "two", "ann", "phone")} {
-		r := w.request(t, "Messages.Send", hello)
+	for _, token := range []string{fx.token(t, "one", "ann", "laptop"), fx.token(t, "two", "ann", "phone")} {
+		r := fx.request(t, "Messages.Send", hello)
 		r.Header.Set("Authorization", "Bearer "+token)
 		do(t, r)
 	}
-	if got := len(w.node.asked(connectName)); got != 3 {
+	if got := len(fx.node.asked(connectName)); got != 3 {
 		t.Errorf("%d connects, want 3", got)
 	}
 }
 
-// strict is a Submitter that can refuse Devices.Connect.
-type strict struct {
-	*node
+// refusingSubmitter is a Submitter that can refuse Devices.Connect.
+type refusingSubmitter struct {
+	*fakeNode
 	refuse atomic.Pointer[entity.Error] // nil: it accepts
 }
 
-func (s *strict) Submit(c *entity.Call, done func(entity.Result)) {
+func (s *refusingSubmitter) Submit(c *entity.Call, done func(entity.Result)) {
 	refusal := s.refuse.Load()
 	switch {
 	case c.Method.Name != connectName || refusal == nil:
-		s.node.Submit(c, done)
+		s.fakeNode.Submit(c, done)
 	case refusal.Code == entity.Restricted: // The device is registered.
 		go done(entity.Result{Reply: &pb.ConnectDeviceResponse{Required: refusal.Msg}})
 	default:
@@ -266,80 +266,80 @@ func (s *strict) Submit(c *entity.Call, done func(entity.Result)) {
 }
 
 func TestARefusedRegistrationIsReturnedAndNotCached(t *testing.T) {
-	w := start(t, nil)
-	s := &strict{node: w.node}
+	fx := start(t, nil)
+	s := &refusingSubmitter{fakeNode: fx.node}
 	s.refuse.Store(entity.Errorf(entity.Denied, "new devices are not accepted"))
-	w.door.submitter = s
-	resp, body := do(t, w.request(t, "Messages.Send", hello))
+	fx.server.submitter = s
+	resp, body := do(t, fx.request(t, "Messages.Send", hello))
 	p := wantProblem(t, resp, body, http.StatusForbidden, "denied")
-	if p.Detail != "new devices are not accepted" || len(w.node.asked("Messages.Send")) != 0 {
-		t.Errorf("detail = %q and %d sends, want the refusal and none", p.Detail, len(w.node.asked("Messages.Send")))
+	if p.Detail != "new devices are not accepted" || len(fx.node.asked("Messages.Send")) != 0 {
+		t.Errorf("detail = %q and %d sends, want the refusal and none", p.Detail, len(fx.node.asked("Messages.Send")))
 	}
 	// Whatever the result of the registration is, the request itself has not begun.
 	s.refuse.Store(entity.Errorf(entity.Unknown, "there was no answer in time"))
-	resp, body = do(t, w.request(t, "Messages.Send", hello))
+	resp, body = do(t, fx.request(t, "Messages.Send", hello))
 	wantProblem(t, resp, body, http.StatusServiceUnavailable, "overloaded")
 	s.refuse.Store(nil)
-	if resp, body := do(t, w.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
+	if resp, body := do(t, fx.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
 		t.Errorf("status = %d, want 200: %s", resp.StatusCode, body)
 	}
 }
 
 func TestATimeoutMeansAnUnknownOutcome(t *testing.T) {
-	w := start(t, func(c *Config) { c.CallTimeout = 20 * time.Millisecond })
+	fx := start(t, func(c *Config) { c.CallTimeout = 20 * time.Millisecond })
 	late := make(chan func(entity.Result), 1)
-	w.node.answers(func(_ *entity.Call, done func(entity.Result)) { late <- done })
-	resp, body := do(t, w.request(t, "Messages.Send", hello))
+	fx.node.answers(func(_ *entity.Call, done func(entity.Result)) { late <- done })
+	resp, body := do(t, fx.request(t, "Messages.Send", hello))
 	p := wantProblem(t, resp, body, http.StatusGatewayTimeout, "unknown")
 	if !strings.Contains(p.Detail, "may have taken effect") {
 		t.Errorf("detail = %q, want it to say that the outcome is unknown", p.Detail)
 	}
 	(<-late)(entity.Result{Reply: &pb.SendResponse{Seq: 9}}) // Must not block, although nobody waits for it.
-	resp, body = do(t, w.request(t, "Messages.History", `{"conversation_id":5}`))
+	resp, body = do(t, fx.request(t, "Messages.History", `{"conversation_id":5}`))
 	wantProblem(t, resp, body, http.StatusServiceUnavailable, "overloaded") // A query changes nothing, so its outcome is not unknown.
 	(<-late)(entity.Result{Reply: &pb.HistoryResponse{}})
-	w.node.answers(nil)
-	if _, body := do(t, w.request(t, "Messages.Send", hello)); !bytes.Contains(body, []byte(`"seq":7`)) {
+	fx.node.answers(nil)
+	if _, body := do(t, fx.request(t, "Messages.Send", hello)); !bytes.Contains(body, []byte(`"seq":7`)) {
 		t.Errorf("the next answer = %s, want its own", body)
 	}
 }
 
 func TestAPanicFailsOnlyItsRequest(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	panics := map[string]func(*entity.Call, func(entity.Result)){
 		"in the submitter": func(*entity.Call, func(entity.Result)) { panic("cannot send hello") },
 		"in the handler":   func(_ *entity.Call, done func(entity.Result)) { done(entity.Result{}) }, // There is no reply to encode.
 	}
 	for name, answer := range panics {
 		for method, code := range map[string]entity.Code{"Messages.Send": entity.Unknown, "Messages.History": entity.Internal} {
-			w.node.answers(answer)
+			fx.node.answers(answer)
 			req := hello
 			if code == entity.Internal {
 				req = `{"conversation_id":5}`
 			}
-			resp, body := do(t, w.request(t, method, req))
+			resp, body := do(t, fx.request(t, method, req))
 			p := wantProblem(t, resp, body, code.HTTP(), code.String())
-			if log := w.log.String(); !strings.Contains(log, method) || !strings.Contains(log, p.Instance) || strings.Contains(log, "hello") {
+			if log := fx.log.String(); !strings.Contains(log, method) || !strings.Contains(log, p.Instance) || strings.Contains(log, "hello") {
 				t.Errorf("%s: log = %s, want the method and the instance, and no content", name, log)
 			}
 		}
 	}
-	w.node.answers(nil)
-	if resp, _ := do(t, w.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
+	fx.node.answers(nil)
+	if resp, _ := do(t, fx.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
 		t.Errorf("status = %d after the panics, want 200", resp.StatusCode)
 	}
-	if got := w.counted(t, "kith_http_panics_total", ""); got != 4 {
+	if got := fx.counted(t, "kith_http_panics_total", ""); got != 4 {
 		t.Errorf("kith_http_panics_total = %v, want 4", got)
 	}
 }
 
 // Code around the handlers may panic too, which would end the process.
 func TestAPanicAroundTheHandlersEndsOnlyItsConnection(t *testing.T) {
-	w := prepare(t, nil)
-	w.door.nowhere = nil // The code that counts and logs requests uses it.
+	fx := prepare(t, nil)
+	fx.server.notFound = nil // The code that counts and logs requests uses it.
 	for name, serve := range map[string]func(*fasthttp.RequestCtx){
-		"a request":           w.door.serve,
-		"a malformed request": func(ctx *fasthttp.RequestCtx) { w.door.malformed(ctx, io.ErrUnexpectedEOF) },
+		"a request":           fx.server.serve,
+		"a malformed request": func(ctx *fasthttp.RequestCtx) { fx.server.serveMalformed(ctx, io.ErrUnexpectedEOF) },
 	} {
 		ctx := &fasthttp.RequestCtx{}
 		ctx.Request.SetRequestURI("/hello")
@@ -348,24 +348,24 @@ func TestAPanicAroundTheHandlersEndsOnlyItsConnection(t *testing.T) {
 			t.Errorf("%s is answered with %v", name, &ctx.Response)
 		}
 	}
-	if got := w.counted(t, "kith_http_panics_total", ""); got != 2 || strings.Contains(w.log.String(), "hello") {
-		t.Errorf("kith_http_panics_total = %v, want 2; log = %s", got, w.log.String())
+	if got := fx.counted(t, "kith_http_panics_total", ""); got != 2 || strings.Contains(fx.log.String(), "hello") {
+		t.Errorf("kith_http_panics_total = %v, want 2; log = %s", got, fx.log.String())
 	}
 }
 
 func TestRequestsAreCounted(t *testing.T) {
-	w := start(t, nil)
-	do(t, w.request(t, "Messages.Send", hello))
-	do(t, w.request(t, "Messages.Send", "{"))
-	do(t, w.request(t, "Messages.Sing", "{}"))
+	fx := start(t, nil)
+	do(t, fx.request(t, "Messages.Send", hello))
+	do(t, fx.request(t, "Messages.Send", "{"))
+	do(t, fx.request(t, "Messages.Sing", "{}"))
 	for labels, want := range map[string]float64{
 		"code=200,method=Messages.Send": 1, "code=400,method=Messages.Send": 1, "code=404,method=none": 1,
 	} {
-		if got := w.counted(t, "kith_http_requests_total", labels); got != want {
+		if got := fx.counted(t, "kith_http_requests_total", labels); got != want {
 			t.Errorf("kith_http_requests_total{%s} = %v, want %v", labels, got, want)
 		}
 	}
-	if got := w.counted(t, "kith_http_request_seconds", "method=Messages.Send"); got != 2 {
+	if got := fx.counted(t, "kith_http_request_seconds", "method=Messages.Send"); got != 2 {
 		t.Errorf("kith_http_request_seconds has %v of Messages.Send, want 2", got)
 	}
 }
@@ -373,10 +373,10 @@ func TestRequestsAreCounted(t *testing.T) {
 // A client may close its side of the stream and wait for the response. For the server
 // this looks the same as a client that has disconnected.
 func TestAHalfClosedConnectionGetsItsResponse(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	closed := make(chan struct{})
 	calls := make(chan *entity.Call, 1)
-	w.node.answers(func(c *entity.Call, done func(entity.Result)) {
+	fx.node.answers(func(c *entity.Call, done func(entity.Result)) {
 		calls <- c
 		go func() {
 			<-closed
@@ -387,8 +387,8 @@ func TestAHalfClosedConnectionGetsItsResponse(t *testing.T) {
 			done(entity.Result{Reply: &pb.HistoryResponse{}})
 		}()
 	})
-	c := w.dial(t)
-	if err := w.request(t, "Messages.History", `{"conversation_id":5}`).Write(c); err != nil {
+	c := fx.dial(t)
+	if err := fx.request(t, "Messages.History", `{"conversation_id":5}`).Write(c); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.(*net.TCPConn).CloseWrite(); err != nil {

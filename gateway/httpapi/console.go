@@ -25,27 +25,27 @@ const (
 	// ConsolePath is where the console is, at the internal address.
 	ConsolePath = "/console/"
 	sessionPath = ConsolePath + "session"
-	// consoleField has the key of a link, or the page's half of a session.
-	consoleField = "Kith-Console"
+	// consoleHeader has the key of a link, or the page's half of a session.
+	consoleHeader = "Kith-Console"
 
-	// linkLife is long enough to open a tunnel, and sessionLife is a working day.
-	linkLife, sessionLife = 5 * time.Minute, 12 * time.Hour
-	// maxPasses bounds links and sessions together. The oldest one ends first.
-	maxPasses = 64
+	// linkTTL is long enough to open a tunnel, and sessionTTL is a working day.
+	linkTTL, sessionTTL = 5 * time.Minute, 12 * time.Hour
+	// maxConsoleSessions bounds links and sessions together. The oldest one ends first.
+	maxConsoleSessions = 64
 )
 
 // A Console is the page for operators.
 type Console struct {
-	Files     fs.FS               // nil: there is none
-	Questions map[string]Question // by their path below /admin/
-	Now       func() time.Time
+	Files    fs.FS                     // nil: there is none
+	Handlers map[string]ConsoleHandler // by their path below /admin/
+	Now      func() time.Time
 }
 
-// A Question is something that the console asks with a POST, and so can anybody at the operator's socket.
-type Question func(operator string, body []byte) (any, error)
+// A ConsoleHandler is something that the console asks with a POST, and so can anybody at the operator's socket.
+type ConsoleHandler func(operator string, body []byte) (any, error)
 
-// Asks returns a Question whose body is a Req in JSON.
-func Asks[Req, Resp any](answer func(operator string, req Req) (Resp, error)) Question {
+// JSONHandler returns a Question whose body is a Req in JSON.
+func JSONHandler[Req, Resp any](answer func(operator string, req Req) (Resp, error)) ConsoleHandler {
 	return func(operator string, body []byte) (any, error) {
 		var req Req
 		if decodeStrictly(body, &req) != nil {
@@ -77,55 +77,55 @@ func Sudo(operator, before string) string {
 
 func isConsole(path string) bool { return strings.HasPrefix(path+"/", ConsolePath) }
 
-func (i *Internal) addConsole() error {
+func (i *InternalServer) addConsole() error {
 	c := i.deps.Console
-	if i.passes.now = c.Now; c.Files == nil {
+	if i.sessions.now = c.Now; c.Files == nil {
 		return nil
 	}
-	for name, q := range c.Questions {
-		i.acts[admin+name] = action{verb: fasthttp.MethodPost, by: q, console: true}
+	for name, q := range c.Handlers {
+		i.acts[adminPath+name] = action{verb: fasthttp.MethodPost, by: q, console: true}
 	}
-	i.acts[admin+"console"] = action{verb: fasthttp.MethodPost, by: Asks(i.passes.issue)}
-	return readPage(c.Files, func(name string, f *pageFile) {
+	i.acts[adminPath+"console"] = action{verb: fasthttp.MethodPost, by: JSONHandler(i.sessions.issue)}
+	return readPage(c.Files, func(name string, f *staticFile) {
 		serve := func(ctx *fasthttp.RequestCtx) { f.serve(&exchange{ctx: ctx}) }
 		i.pages[ConsolePath+name], i.pages[strings.TrimSuffix(ConsolePath+name, "/")] = serve, serve
 	})
 }
 
-// A pass is a link, and the session that it becomes.
-type pass struct {
+// A consoleSession is a link, and the session that it becomes.
+type consoleSession struct {
 	operator          string
 	key, cookie, half string // the last two are empty until the link is used
 	until             time.Time
 }
 
-// passes are only in memory, so a restart signs everybody out.
-type passes struct {
+// consoleSessions are only in memory, so a restart signs everybody out.
+type consoleSessions struct {
 	now func() time.Time
 
 	mu  sync.Mutex // guards all, and what it points to
-	all []*pass
+	all []*consoleSession
 }
 
-func (ps *passes) issue(operator string, req ConsoleRequest) (ConsoleLink, error) {
+func (ps *consoleSessions) issue(operator string, req ConsoleRequest) (ConsoleLink, error) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if req.SignOut {
 		ps.all = nil
 		return ConsoleLink{}, nil
 	}
-	p := &pass{operator: Sudo(operator, req.Sudo), key: rand.Text(), until: ps.now().Add(linkLife)}
-	ps.all = append(ps.all[max(0, len(ps.all)-maxPasses+1):], p)
+	p := &consoleSession{operator: Sudo(operator, req.Sudo), key: rand.Text(), until: ps.now().Add(linkTTL)}
+	ps.all = append(ps.all[max(0, len(ps.all)-maxConsoleSessions+1):], p)
 	return ConsoleLink{ConsolePath + "#key=" + p.key, p.until.UTC()}, nil
 }
 
 // serve begins a session with POST, and ends it with DELETE.
-func (ps *passes) serve(ctx *fasthttp.RequestCtx) {
+func (ps *consoleSessions) serve(ctx *fasthttp.RequestCtx) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	switch {
 	case ctx.IsPost():
-		if refused := ps.enter(ctx); refused != nil {
+		if refused := ps.redeem(ctx); refused != nil {
 			refused.write(ctx)
 		}
 	case ctx.IsDelete():
@@ -141,44 +141,44 @@ func (ps *passes) serve(ctx *fasthttp.RequestCtx) {
 	}
 }
 
-// enter uses a link. One that comes twice or from elsewhere was seen by somebody else, so it ends, with
+// redeem uses a link. One that comes twice or from elsewhere was seen by somebody else, so it ends, with
 // its session. ps.mu is held.
-func (ps *passes) enter(ctx *fasthttp.RequestCtx) *problem {
-	p := ps.find(func(p *pass) bool { return same(p.key, ctx.Request.Header.Peek(consoleField)) })
+func (ps *consoleSessions) redeem(ctx *fasthttp.RequestCtx) *problem {
+	p := ps.find(func(p *consoleSession) bool { return same(p.key, ctx.Request.Header.Peek(consoleHeader)) })
 	switch {
 	case p == nil:
 		return refuse(entity.Unauthorized, "this link is not valid any more")
-	case !fromHere(ctx):
+	case !isLocal(ctx):
 		p.until = time.Time{}
 		return refuse(entity.Denied, "a link works only on the server's machine, or through an SSH tunnel to it")
 	case p.cookie != "":
 		p.until = time.Time{}
 		return refuse(entity.Unauthorized, "this link was used before; whoever used it is signed out now")
 	}
-	p.cookie, p.half, p.until = rand.Text(), rand.Text(), ps.now().Add(sessionLife)
-	setConsoleCookie(ctx, p.cookie, sessionLife)
+	p.cookie, p.half, p.until = rand.Text(), rand.Text(), ps.now().Add(sessionTTL)
+	setConsoleCookie(ctx, p.cookie, sessionTTL)
 	sendJSON(ctx, page(map[string]string{"session": p.half}))
 	return nil
 }
 
-// holder returns the operator whose session a request has.
-func (ps *passes) holder(ctx *fasthttp.RequestCtx) (string, *problem) {
+// operator returns the operator whose session a request has.
+func (ps *consoleSessions) operator(ctx *fasthttp.RequestCtx) (string, *problem) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
-	if p := ps.session(ctx); p != nil && fromHere(ctx) {
+	if p := ps.session(ctx); p != nil && isLocal(ctx) {
 		return p.operator, nil
 	}
-	return "", refuse(entity.Unauthorized, "you are not signed in; a session ends after %.0f hours, and when the server restarts", sessionLife.Hours())
+	return "", refuse(entity.Unauthorized, "you are not signed in; a session ends after %.0f hours, and when the server restarts", sessionTTL.Hours())
 }
 
-func (ps *passes) session(ctx *fasthttp.RequestCtx) *pass {
+func (ps *consoleSessions) session(ctx *fasthttp.RequestCtx) *consoleSession {
 	h := &ctx.Request.Header
-	return ps.find(func(p *pass) bool {
-		return same(p.cookie, h.Cookie(consoleCookie(ctx))) && same(p.half, h.Peek(consoleField))
+	return ps.find(func(p *consoleSession) bool {
+		return same(p.cookie, h.Cookie(consoleCookie(ctx))) && same(p.half, h.Peek(consoleHeader))
 	})
 }
 
-func (ps *passes) find(is func(*pass) bool) *pass {
+func (ps *consoleSessions) find(is func(*consoleSession) bool) *consoleSession {
 	if i := slices.IndexFunc(ps.all, is); i >= 0 && ps.now().Before(ps.all[i].until) {
 		return ps.all[i]
 	}
@@ -189,8 +189,8 @@ func same(secret string, sent []byte) bool {
 	return secret != "" && subtle.ConstantTimeCompare([]byte(secret), sent) == 1
 }
 
-// fromHere reports whether a request was made on this machine, and not passed on by a proxy.
-func fromHere(ctx *fasthttp.RequestCtx) bool {
+// isLocal reports whether a request was made on this machine, and not passed on by a proxy.
+func isLocal(ctx *fasthttp.RequestCtx) bool {
 	passedOn := slices.ContainsFunc([]string{"Forwarded", "X-Forwarded-For", "X-Real-Ip"}, func(name string) bool { return len(ctx.Request.Header.Peek(name)) > 0 })
 	return !passedOn && (ctx.RemoteIP().IsLoopback() || ctx.RemoteIP().Equal(ctx.LocalIP()))
 }

@@ -13,7 +13,7 @@ import (
 
 // A consoleUser is a browser at some address.
 type consoleUser struct {
-	*passes
+	*consoleSessions
 	from, cookie, half string
 }
 
@@ -21,7 +21,7 @@ func (u *consoleUser) request(verb, secret string) *fasthttp.RequestCtx {
 	ctx := &fasthttp.RequestCtx{}
 	ctx.Init(&fasthttp.Request{}, &net.TCPAddr{IP: net.ParseIP(u.from)}, nil)
 	ctx.Request.Header.SetMethod(verb)
-	ctx.Request.Header.Set(consoleField, secret)
+	ctx.Request.Header.Set(consoleHeader, secret)
 	ctx.Request.Header.SetCookie(consoleCookie(ctx), u.cookie)
 	return ctx
 }
@@ -42,15 +42,15 @@ func (u *consoleUser) opens(link ConsoleLink, fields ...string) *consoleUser {
 
 func TestAConsoleLinkSignsInOneBrowserOnThisMachine(t *testing.T) {
 	now := time.Now()
-	ps := &passes{now: func() time.Time { return now }}
+	ps := &consoleSessions{now: func() time.Time { return now }}
 	link := func() ConsoleLink {
 		l, _ := ps.issue("root", ConsoleRequest{Sudo: "ann"})
 		return l
 	}
-	here := func() *consoleUser { return &consoleUser{passes: ps, from: "127.0.0.1"} }
+	here := func() *consoleUser { return &consoleUser{consoleSessions: ps, from: "127.0.0.1"} }
 	want := func(what string, u *consoleUser, in bool) {
 		t.Helper()
-		if name, refused := u.holder(u.request(http.MethodGet, u.half)); (refused == nil) != in || in && name != "root (sudo: ann)" {
+		if name, refused := u.operator(u.request(http.MethodGet, u.half)); (refused == nil) != in || in && name != "root (sudo: ann)" {
 			t.Errorf("%s: %q, %v; want signed in: %v", what, name, refused, in)
 		}
 	}
@@ -65,17 +65,17 @@ func TestAConsoleLinkSignsInOneBrowserOnThisMachine(t *testing.T) {
 	want("whoever used it first", ann, false)
 
 	seen := link()
-	if far := (&consoleUser{passes: ps, from: "192.0.2.1"}).opens(seen); far.half != "" {
+	if far := (&consoleUser{consoleSessions: ps, from: "192.0.2.1"}).opens(seen); far.half != "" {
 		t.Error("a link works from another machine")
 	}
 	want("a link that another machine has tried", here().opens(seen), false)
 	want("through a proxy", here().opens(link(), "X-Forwarded-For"), false)
 
 	old, ann := link(), here().opens(link())
-	now = now.Add(linkLife)
+	now = now.Add(linkTTL)
 	want("an old link", here().opens(old), false)
 	want("a young session", ann, true)
-	now = now.Add(sessionLife)
+	now = now.Add(sessionTTL)
 	want("an old session", ann, false)
 
 	ann, other := here().opens(link()), here().opens(link())

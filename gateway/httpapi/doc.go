@@ -15,7 +15,7 @@
 //
 // Requests are parsed by fasthttp. It accepts some requests that a proxy in front may
 // read differently: with two lengths for one body, odd versions or lines that end with
-// only a line feed. So framed checks the raw header again and refuses them, and oneByOne
+// only a line feed. So framed checks the raw header again and refuses them, and withoutPipelining
 // never reads what follows a request before its answer. The body is only read, by
 // received, once the caller is authenticated. The connections come from a listener that
 // counts them by address, also for IPv6, and keeps working when the process runs out of

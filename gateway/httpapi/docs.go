@@ -11,18 +11,18 @@ import (
 // each one that it has made.
 type Docs func(path string) (name string, body func() []byte)
 
-// documenting returns the route of a file of the documentation, or nil.
-func (d *Door) documenting(path string) *route {
-	if d.docs == nil {
+// docsRoute returns the route of a file of the documentation, or nil.
+func (s *Server) docsRoute(path string) *route {
+	if s.docs == nil {
 		return nil
 	}
-	name, body := d.docs(path)
+	name, body := s.docs(path)
 	if body == nil {
 		return nil
 	}
-	file := sync.OnceValue(func() *pageFile { return newPageFile(name, body()) })
-	r, _ := d.documents.LoadOrStore(path, &route{
-		name: "docs", verbs: []string{fasthttp.MethodGet, fasthttp.MethodHead}, latency: d.metrics.latency.WithLabelValues("docs"),
+	file := sync.OnceValue(func() *staticFile { return newStaticFile(name, body()) })
+	r, _ := s.documents.LoadOrStore(path, &route{
+		name: "docs", verbs: []string{fasthttp.MethodGet, fasthttp.MethodHead}, latency: s.metrics.latency.WithLabelValues("docs"),
 		serve: func(x *exchange) *problem { return file().serve(x) },
 	})
 	return r.(*route)

@@ -26,15 +26,15 @@ const (
 )
 
 // addDownloads adds the route of all files.
-func (d *Door) addDownloads() {
-	r := d.addRoute(filesPath, "file", d.linked(d.authenticated(d.limited(d.registered(d.fetch)))), fasthttp.MethodGet, fasthttp.MethodHead)
-	r.method, r.below = d.rulesAt(filesPath, fileRules), true
+func (s *Server) addDownloads() {
+	r := s.addRoute(filesPath, "file", s.withFileLink(s.withAuth(s.withRateLimit(s.withRegistration(s.serveDownload)))), fasthttp.MethodGet, fasthttp.MethodHead)
+	r.method, r.below = s.rulesAt(filesPath, fileRules), true
 }
 
-// placed returns the file that the address of a request names.
-func (x *exchange) placed() (*pb.FilePlace, *problem) {
+// filePlace returns the file that the address of a request names.
+func (x *exchange) filePlace() (*pb.FilePlace, *problem) {
 	query := x.ctx.QueryArgs()
-	place := &pb.FilePlace{Ref: x.last(), UserId: string(query.Peek("user_id"))}
+	place := &pb.FilePlace{Ref: x.lastSegment(), UserId: string(query.Peek("user_id"))}
 	for name, to := range map[string]*uint64{"conversation_id": &place.ConversationId, "seq": &place.Seq} {
 		var err error
 		if *to, err = strconv.ParseUint(string(query.Peek(name)), 10, 64); err != nil && query.Has(name) {
@@ -47,44 +47,44 @@ func (x *exchange) placed() (*pb.FilePlace, *problem) {
 	return place, nil
 }
 
-// fetch answers with a file, or a range of it.
-func (d *Door) fetch(x *exchange) *problem {
-	size, ok := map[string]files.Size{"": files.Whole, "medium": files.Medium, "small": files.Small}[string(x.ctx.QueryArgs().Peek("size"))]
+// serveDownload answers with a file, or a range of it.
+func (s *Server) serveDownload(x *exchange) *problem {
+	size, ok := map[string]files.Size{"": files.Original, "medium": files.Medium, "small": files.Small}[string(x.ctx.QueryArgs().Peek("size"))]
 	if !ok {
 		return refuse(entity.Invalid, "size must be small or medium")
 	}
-	f, err := d.depot.Find(x.caller, x.place, size)
+	f, err := s.files.Find(x.caller, x.place, size)
 	if err != nil {
 		return fileRefusal(err)
 	}
 	f.ByLink = x.byLink
-	return d.send(x, f, size)
+	return s.sendFile(x, f, size)
 }
 
-// send responds with a file that the caller may fetch.
-func (d *Door) send(x *exchange, f *files.File, size files.Size) *problem {
-	from, length, p := x.ranged(f.Bytes)
+// sendFile responds with a file that the caller may fetch.
+func (s *Server) sendFile(x *exchange, f *files.File, size files.Size) *problem {
+	from, length, p := x.byteRange(f.Bytes)
 	if p != nil {
 		return p
 	}
 	if x.ctx.IsHead() {
 		x.ctx.Response.Header.SetContentLength(int(length))
 	} else {
-		body, err := f.Open(from, length, d.stillAllowed(x))
+		body, err := f.Open(from, length, s.stillAllowed(x))
 		if err != nil {
 			return fileRefusal(err)
 		}
-		x.ctx.SetBodyStream(&outflow{Download: body, conn: x.ctx.Conn().(*conn)}, int(length))
+		x.ctx.SetBodyStream(&downloadBody{Download: body, conn: x.ctx.Conn().(*conn)}, int(length))
 	}
 	if x.ctx.Response.StatusCode() == fasthttp.StatusPartialContent {
 		x.ctx.Response.Header.SetContentRange(int(from), int(from+length-1), int(f.Bytes))
 	}
-	x.label(f, size)
+	x.setFileHeaders(f, size)
 	return nil
 }
 
-// ranged returns the part of a file that a request wants. Several ranges get the whole file.
-func (x *exchange) ranged(bytesInAll int64) (from, length int64, p *problem) {
+// byteRange returns the part of a file that a request wants. Several ranges get the whole file.
+func (x *exchange) byteRange(bytesInAll int64) (from, length int64, p *problem) {
 	field := x.ctx.Request.Header.Peek(fasthttp.HeaderRange)
 	if !bytes.HasPrefix(field, []byte("bytes=")) || bytes.ContainsRune(field, ',') {
 		return 0, bytesInAll, nil
@@ -98,38 +98,38 @@ func (x *exchange) ranged(bytesInAll int64) (from, length int64, p *problem) {
 	return int64(first), int64(last - first + 1), nil
 }
 
-// label says what a file is. Browsers show only pictures, sounds and films, and store none: a cached
+// setFileHeaders says what a file is. Browsers show only pictures, sounds and films, and store none: a cached
 // file would outlast its message.
-func (x *exchange) label(f *files.File, size files.Size) {
+func (x *exchange) setFileHeaders(f *files.File, size files.Size) {
 	h := &x.ctx.Response.Header
 	disposition, name := "inline", map[string]string{}
 	if f.Kind == pb.FileFacts_DOCUMENT || x.ctx.QueryArgs().Has("download") {
 		disposition = "attachment"
 	}
-	if f.Name != "" && size == files.Whole {
+	if f.Name != "" && size == files.Original {
 		name["filename"] = f.Name
 	}
 	h.SetContentType(f.Mime)
 	h.Set(fasthttp.HeaderContentDisposition, mime.FormatMediaType(disposition, name))
 	h.Set(fasthttp.HeaderAcceptRanges, "bytes")
-	h.Set(fasthttp.HeaderETag, x.tagOf(size)) // A file never changes. Browsers resume only with this.
+	h.Set(fasthttp.HeaderETag, x.fileETag(size)) // A file never changes. Browsers resume only with this.
 	h.Set(fasthttp.HeaderContentSecurityPolicy, filePolicy)
 	h.Set(fasthttp.HeaderReferrerPolicy, "no-referrer")
 }
 
-func (x *exchange) tagOf(size files.Size) string { return fmt.Sprintf(`"%s-%d"`, x.place.Ref, size) }
+func (x *exchange) fileETag(size files.Size) string { return fmt.Sprintf(`"%s-%d"`, x.place.Ref, size) }
 
 // stillAllowed returns a function that fails once the caller's device was signed out, or their key revoked.
 // It may be called after the handler has returned.
-func (d *Door) stillAllowed(x *exchange) func() error {
-	signOuts, again := d.signOuts(x.caller), &exchange{route: x.route, caller: x.caller, lease: x.lease}
+func (s *Server) stillAllowed(x *exchange) func() error {
+	signOuts, again := s.signOuts(x.caller), &exchange{route: x.route, caller: x.caller, lease: x.lease}
 	return func() error {
 		var p *problem
-		switch now := d.signOuts(x.caller); {
+		switch now := s.signOuts(x.caller); {
 		case x.allowed != nil:
 			p = x.allowed()
 		case now != signOuts && x.caller.Device != "":
-			signOuts, p = now, d.register(again)
+			signOuts, p = now, s.register(again)
 		}
 		if p != nil {
 			return errors.New(p.Detail)
@@ -138,16 +138,16 @@ func (d *Door) stillAllowed(x *exchange) func() error {
 	}
 }
 
-// An outflow is a download on its way to a connection.
-type outflow struct {
+// An downloadBody is a download on its way to a connection.
+type downloadBody struct {
 	*files.Download
 	conn *conn
 	to   io.Writer
 }
 
 // WriteTo implements io.WriterTo, which fasthttp prefers.
-func (b *outflow) WriteTo(w io.Writer) (int64, error) {
-	b.conn.work() // The handler has returned already.
+func (b *downloadBody) WriteTo(w io.Writer) (int64, error) {
+	b.conn.markBusy() // The handler has returned already.
 	b.to = w
 	defer context.AfterFunc(b.Context(), func() { _ = b.conn.SetWriteDeadline(time.Now()) })() // If that fails, so does Write.
 	return b.Download.WriteTo(b)
@@ -155,7 +155,7 @@ func (b *outflow) WriteTo(w io.Writer) (int64, error) {
 
 // Write passes one buffer on. A player that has stopped reading loses its connection, and asks for a
 // range when it goes on.
-func (b *outflow) Write(buffer []byte) (int, error) {
+func (b *downloadBody) Write(buffer []byte) (int, error) {
 	if err := errors.Join(b.conn.SetWriteDeadline(time.Now().Add(stallTimeout)), b.Context().Err()); err != nil { // In this order.
 		return 0, err
 	}
@@ -163,7 +163,7 @@ func (b *outflow) Write(buffer []byte) (int, error) {
 }
 
 // Close implements io.Closer. The server calls it when the response has ended.
-func (b *outflow) Close() error {
-	b.conn.rest()
+func (b *downloadBody) Close() error {
+	b.conn.markIdle()
 	return b.Download.Close()
 }

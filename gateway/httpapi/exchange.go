@@ -30,82 +30,82 @@ type exchange struct {
 	byLink  bool            // whoever asks has only a link that the caller has made
 }
 
-// field returns a header field of the request.
-func (x *exchange) field(name string) string { return string(x.ctx.Request.Header.Peek(name)) }
+// header returns a header field of the request.
+func (x *exchange) header(name string) string { return string(x.ctx.Request.Header.Peek(name)) }
 
-// last returns the last part of the request's path.
-func (x *exchange) last() string {
+// lastSegment returns the last part of the request's path.
+func (x *exchange) lastSegment() string {
 	path := string(x.ctx.URI().PathOriginal())
 	return path[strings.LastIndexByte(path, '/')+1:]
 }
 
-// broken returns the problem for a request that failed because of a bug.
-func (x *exchange) broken() *problem {
+// internalError returns the problem for a request that failed because of a bug.
+func (x *exchange) internalError() *problem {
 	if x.begun {
 		return refuse(entity.Unknown, "something went wrong on the server, and the request may have taken effect; try again with the same request_id")
 	}
 	return refuse(entity.Internal, "something went wrong on the server")
 }
 
-// A step does its part of an exchange, or returns why the request is refused.
-type step func(*exchange) *problem
+// A handlerFunc does its part of an exchange, or returns why the request is refused.
+type handlerFunc func(*exchange) *problem
 
-// measured counts every request and measures its time.
-func (d *Door) measured(next step) step {
+// withMetrics counts every request and measures its time.
+func (s *Server) withMetrics(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		x.began = time.Now()
 		p := next(x)
-		d.metrics.answered(x.route, x.ctx.Response.StatusCode(), time.Since(x.began))
+		s.metrics.countResponse(x.route, x.ctx.Response.StatusCode(), time.Since(x.began))
 		return p
 	}
 }
 
-// answered writes the problem response, if there is a problem.
-func (d *Door) answered(next step) step {
+// withProblems writes the problem response, if there is a problem.
+func (s *Server) withProblems(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		if p := next(x); p != nil {
 			p.Instance = fmt.Sprintf("%016x", rand.Uint64())
 			if p.write(x.ctx); x.route.ai {
 				p.rewriteForAI(x.ctx)
 			}
-			p.log(d.log, x.route.name)
+			p.log(s.log, x.route.name)
 		}
 		return nil
 	}
 }
 
-// recovered turns a panic into a problem response. Otherwise the panic would end the
+// withRecovery turns a panic into a problem response. Otherwise the panic would end the
 // process.
-func (d *Door) recovered(next step) step {
+func (s *Server) withRecovery(next handlerFunc) handlerFunc {
 	return func(x *exchange) (p *problem) {
 		defer func() {
 			if r := recover(); r != nil {
-				d.panicked(x.route.name, r)
-				p = x.broken()
+				s.logPanic(x.route.name, r)
+				p = x.internalError()
 			}
 		}()
 		return next(x)
 	}
 }
 
-// headed sets the header fields that all responses have.
-func (d *Door) headed(next step) step {
+// withHeaders sets the header fields that all responses have.
+func (s *Server) withHeaders(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
-		secure(x.ctx)
+		setSecurityHeaders(x.ctx)
 		return next(x)
 	}
 }
 
-// secure prevents browsers from guessing the type of a response, and caches from storing
+// setSecurityHeaders prevents browsers from guessing the type of a response, and caches from storing
 // it.
-func secure(ctx *fasthttp.RequestCtx) {
+func setSecurityHeaders(ctx *fasthttp.RequestCtx) {
 	ctx.Response.Header.Set(fasthttp.HeaderXContentTypeOptions, "nosniff")
 	ctx.Response.Header.Set(fasthttp.HeaderCacheControl, "no-store")
 }
 
-// framed refuses requests that a proxy may have read differently, and closes their
+// withFramingCheck refuses requests that a proxy may have read differently, and closes their
 // connections: the following data may be a part of the same attack.
-func (d *Door) framed(next step) step {
+func (s *Server) withFramingCheck(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		if fault := framingFault(x.ctx); fault != "" {
 			p := refuse(entity.Invalid, "%s", fault)
@@ -123,17 +123,17 @@ const anyOrigin = "*"
 // change of the configuration takes effect within ten minutes.
 const corsMaxAge = "600"
 
-// shared lets pages from the configured origins call the API and read the responses
+// withCORS lets pages from the configured origins call the API and read the responses
 // (CORS). OPTIONS itself is answered by routed.
-func (d *Door) shared(next step) step {
-	if len(d.cfg.Origins) == 0 {
+func (s *Server) withCORS(next handlerFunc) handlerFunc {
+	if len(s.cfg.Origins) == 0 {
 		return next
 	}
 	return func(x *exchange) *problem {
 		h := &x.ctx.Response.Header
 		h.Set(fasthttp.HeaderVary, fasthttp.HeaderOrigin) // Also if this origin is not allowed.
-		origin := x.field(fasthttp.HeaderOrigin)
-		if origin == "" || !slices.Contains(d.cfg.Origins, anyOrigin) && !slices.Contains(d.cfg.Origins, origin) {
+		origin := x.header(fasthttp.HeaderOrigin)
+		if origin == "" || !slices.Contains(s.cfg.Origins, anyOrigin) && !slices.Contains(s.cfg.Origins, origin) {
 			return next(x)
 		}
 		h.Set(fasthttp.HeaderAccessControlAllowOrigin, origin)
@@ -149,23 +149,23 @@ func (d *Door) shared(next step) step {
 	}
 }
 
-// routed finds the route of a request. It compares the path exactly as it was sent,
+// dispatch finds the route of a request. It compares the path exactly as it was sent,
 // without decoding or normalizing it. So no unusual spelling of a path can bypass the
 // rules of a proxy.
-func (d *Door) routed(x *exchange) *problem {
+func (s *Server) dispatch(x *exchange) *problem {
 	path := string(x.ctx.URI().PathOriginal())
-	r := d.routes[path]
+	r := s.routes[path]
 	if r == nil {
-		r = d.above(path)
+		r = s.parentRoute(path)
 	}
 	if r == nil && strings.HasPrefix(path, publicpages.Prefix) {
-		r = d.showcase
+		r = s.publicPages
 	}
 	if r == nil {
-		r = d.leading(path)
+		r = s.redirectRoute(path)
 	}
 	if r == nil {
-		r = d.documenting(path)
+		r = s.docsRoute(path)
 	}
 	if r == nil {
 		return refuse(entity.Unsupported, "there is nothing at this path; GET /v1/ lists the methods")
@@ -188,9 +188,9 @@ func (d *Door) routed(x *exchange) *problem {
 	return p
 }
 
-// above returns the route that serves all paths in the folder of this one, or nil.
-func (d *Door) above(path string) *route {
-	if r := d.routes[path[:strings.LastIndexByte(path, '/')+1]]; r != nil && r.below {
+// parentRoute returns the route that serves all paths in the folder of this one, or nil.
+func (s *Server) parentRoute(path string) *route {
+	if r := s.routes[path[:strings.LastIndexByte(path, '/')+1]]; r != nil && r.below {
 		return r
 	}
 	return nil

@@ -34,49 +34,49 @@ const (
 	// core while the client is quick. Each tenant can always have one.
 	maxExports = 4
 
-	// exportAgain is how long after a download its person gets another one only while half of the places
+	// exportCooldown is how long after a download its person gets another one only while half of the places
 	// are free. 1 h: so a few people who stall and begin again cannot keep all others out.
-	exportAgain = time.Hour
+	exportCooldown = time.Hour
 
-	// leastRate and exportGrace bound the time that a download takes, in bytes per second. 16 KiB
+	// minExportRate and exportGrace bound the time that a download takes, in bytes per second. 16 KiB
 	// and 30 s: a slower client would keep others from downloading for hours.
-	leastRate   = 16 << 10
-	exportGrace = 30 * time.Second
+	minExportRate = 16 << 10
+	exportGrace   = 30 * time.Second
 
-	// crowdedRate takes the place of leastRate when somebody finds no room who has not downloaded lately.
+	// minContendedRate takes the place of minExportRate when somebody finds no room who has not downloaded lately.
 	// 256 KiB: a mobile network has more, and whoever stalls chooses how large their copy is.
-	crowdedRate = 256 << 10
+	minContendedRate = 256 << 10
 )
 
 // exports are the downloads in progress: one for each person.
 type exports struct {
 	mu    sync.Mutex // guards the fields below
-	who   map[ratelimit.User]*place
-	ended map[ratelimit.User]time.Time // the downloads of the last exportAgain
+	who   map[ratelimit.User]*exportSlot
+	ended map[ratelimit.User]time.Time // the downloads of the last exportCooldown
 }
 
-// A place is taken by a download.
-type place struct {
+// A exportSlot is taken by a download.
+type exportSlot struct {
 	began time.Time
 	bytes atomic.Int64
 	stop  func() // ends the download
 
 	// exports.mu guards these.
-	replaces *place // a slow download that is not stopped yet
-	replaced bool   // another download has the place
+	replaces *exportSlot // a slow download that is not stopped yet
+	replaced bool        // another download has the place
 }
 
 // begin gives somebody a place, which may be that of a slow download: see makeRoom.
-func (e *exports) begin(who ratelimit.User, mine *place) *problem {
+func (e *exports) begin(who ratelimit.User, mine *exportSlot) *problem {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	maps.DeleteFunc(e.ended, func(_ ratelimit.User, at time.Time) bool { return mine.began.Sub(at) >= exportAgain })
+	maps.DeleteFunc(e.ended, func(_ ratelimit.User, at time.Time) bool { return mine.began.Sub(at) >= exportCooldown })
 	_, again := e.ended[who]
 	most := maxExports
 	if again {
 		most /= 2
 	}
-	switch taken, slow := e.crowd(who.Tenant, mine.began); {
+	switch taken, slow := e.occupancy(who.Tenant, mine.began); {
 	case e.who[who] != nil:
 		return refuse(entity.Conflict, "a copy is being downloaded already; wait until that has ended")
 	case taken < most || !e.has(who.Tenant):
@@ -88,14 +88,14 @@ func (e *exports) begin(who ratelimit.User, mine *place) *problem {
 		return p
 	}
 	if e.who == nil {
-		e.who, e.ended = map[ratelimit.User]*place{}, map[ratelimit.User]time.Time{}
+		e.who, e.ended = map[ratelimit.User]*exportSlot{}, map[ratelimit.User]time.Time{}
 	}
 	e.who[who] = mine
 	return nil
 }
 
 // makeRoom ends the download whose place another one has got, if there is one.
-func (e *exports) makeRoom(mine *place) {
+func (e *exports) makeRoom(mine *exportSlot) {
 	e.mu.Lock()
 	slow := mine.replaces
 	mine.replaces = nil
@@ -105,15 +105,15 @@ func (e *exports) makeRoom(mine *place) {
 	}
 }
 
-// crowd counts the places that are taken, and returns the tenant's download that is furthest behind
-// crowdedRate, or nil. e.mu is held.
-func (e *exports) crowd(t entity.Tenant, now time.Time) (taken int, slow *place) {
+// occupancy counts the places that are taken, and returns the tenant's download that is furthest behind
+// minContendedRate, or nil. e.mu is held.
+func (e *exports) occupancy(t entity.Tenant, now time.Time) (taken int, slow *exportSlot) {
 	for who, p := range e.who {
 		if p.replaced {
 			continue
 		}
-		if taken++; who.Tenant == t && due(p.began, p.bytes.Load(), crowdedRate).Before(now) {
-			slow, now = p, due(p.began, p.bytes.Load(), crowdedRate)
+		if taken++; who.Tenant == t && due(p.began, p.bytes.Load(), minContendedRate).Before(now) {
+			slow, now = p, due(p.began, p.bytes.Load(), minContendedRate)
 		}
 	}
 	return taken, slow
@@ -147,36 +147,36 @@ func (e *exports) end(who ratelimit.User, at time.Time) {
 }
 
 // addExport adds the route of downloads.
-func (d *Door) addExport(exporter Exporter) {
-	r := d.addRoute(exportPath, "export", d.authenticated(d.received(d.limited(d.registered(func(x *exchange) *problem {
-		return d.export(x, exporter)
+func (s *Server) addExport(exporter Exporter) {
+	r := s.addRoute(exportPath, "export", s.withAuth(s.withBody(s.withRateLimit(s.withRegistration(func(x *exchange) *problem {
+		return s.export(x, exporter)
 	})))), fasthttp.MethodGet)
-	r.method = d.rulesAt(exportPath, exportRules)
+	r.method = s.rulesAt(exportPath, exportRules)
 }
 
 // export answers with a stream. The file is written by another goroutine, which ends with the
 // response.
-func (d *Door) export(x *exchange, exporter Exporter) *problem {
+func (s *Server) export(x *exchange, exporter Exporter) *problem {
 	if x.caller.Key() != "" {
 		return refuse(entity.Denied, "only the person themselves and the operator (kith export) can download a copy")
 	}
 	user := ratelimit.UserOf(x.caller)
 	c := x.ctx.Conn()
-	mine := &place{began: time.Now(), stop: func() { _ = c.Close() }} // It may be closed already.
-	if p := d.exports.begin(user, mine); p != nil {
+	mine := &exportSlot{began: time.Now(), stop: func() { _ = c.Close() }} // It may be closed already.
+	if p := s.exports.begin(user, mine); p != nil {
 		return p
 	}
 	if err := exporter.Permit(x.caller); err != nil {
-		d.exports.end(user, time.Time{})
+		s.exports.end(user, time.Time{})
 		return refusal(entity.Public(err))
 	}
-	d.exports.makeRoom(mine) // Only now, so that nobody stops others without having a copy.
-	allowed := d.stillAllowed(x)
-	language := languageOf(x.field(fasthttp.HeaderAcceptLanguage))
+	s.exports.makeRoom(mine) // Only now, so that nobody stops others without having a copy.
+	allowed := s.stillAllowed(x)
+	language := languageOf(x.header(fasthttp.HeaderAcceptLanguage))
 	stream(x.ctx, func(to io.Writer) error {
-		defer func() { d.exports.end(user, time.Now()) }()
+		defer func() { s.exports.end(user, time.Now()) }()
 		return exporter.Export(to, x.caller, language, allowed)
-	}, &mine.bytes, d.panicked)
+	}, &mine.bytes, s.logPanic)
 	return nil
 }
 
@@ -206,11 +206,11 @@ func stream(ctx *fasthttp.RequestCtx, write func(to io.Writer) error, sent *atom
 	}()
 	ctx.SetContentType("application/zip")
 	ctx.Response.Header.Set(fasthttp.HeaderContentDisposition, `attachment; filename="kith.zip"`)
-	ctx.SetBodyStream(&download{PipeReader: r, conn: ctx.Conn().(*conn), began: time.Now(), bytes: sent}, -1)
+	ctx.SetBodyStream(&exportBody{PipeReader: r, conn: ctx.Conn().(*conn), began: time.Now(), bytes: sent}, -1)
 }
 
-// A download is the body of a response that may take long, but not for ever.
-type download struct {
+// A exportBody is the body of a response that may take long, but not for ever.
+type exportBody struct {
 	*io.PipeReader
 	conn  *conn
 	began time.Time
@@ -218,11 +218,11 @@ type download struct {
 }
 
 // Read implements io.Reader.
-func (b *download) Read(to []byte) (int, error) {
+func (b *exportBody) Read(to []byte) (int, error) {
 	if b.bytes.Load() == 0 {
-		b.conn.work() // The handler has returned already.
+		b.conn.markBusy() // The handler has returned already.
 	}
-	if err := b.conn.SetWriteDeadline(due(b.began, b.bytes.Load(), leastRate)); err != nil {
+	if err := b.conn.SetWriteDeadline(due(b.began, b.bytes.Load(), minExportRate)); err != nil {
 		return 0, err
 	}
 	n, err := b.PipeReader.Read(to)
@@ -231,7 +231,7 @@ func (b *download) Read(to []byte) (int, error) {
 }
 
 // Close implements io.Closer. The server calls it when the response has ended.
-func (b *download) Close() error {
-	b.conn.rest()
+func (b *exportBody) Close() error {
+	b.conn.markIdle()
 	return b.PipeReader.Close()
 }

@@ -11,20 +11,20 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// copies is an Exporter that does what the test says.
-type copies struct {
+// fakeExporter is an Exporter that does what the test says.
+type fakeExporter struct {
 	permit func() error // nil: everybody may
 	write  func(to io.Writer, who entity.Caller, allowed func() error) error
 }
 
-func (c *copies) Permit(entity.Caller) error {
+func (c *fakeExporter) Permit(entity.Caller) error {
 	if c.permit == nil {
 		return nil
 	}
 	return c.permit()
 }
 
-func (c *copies) Export(to io.Writer, who entity.Caller, language string, allowed func() error) error {
+func (c *fakeExporter) Export(to io.Writer, who entity.Caller, language string, allowed func() error) error {
 	if _, err := io.WriteString(to, language+" "+who.User+" "); err != nil {
 		return err
 	}
@@ -32,11 +32,11 @@ func (c *copies) Export(to io.Writer, who entity.Caller, language string, allowe
 }
 
 // export begins a download.
-func (w *world) export(t *testing.T, user string) *http.Response {
+func (fx *fixture) export(t *testing.T, user string) *http.Response {
 	t.Helper()
-	r := w.request(t, "export", "")
+	r := fx.request(t, "export", "")
 	r.Method = http.MethodGet
-	r.Header.Set("Authorization", "Bearer "+w.token(t, "one", user, "phone"))
+	r.Header.Set("Authorization", "Bearer "+fx.token(t, "one", user, "phone"))
 	r.Header.Set("Accept-Language", "ru-RU,ru;q=0.9,en;q=0.5")
 	resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(r)
 	if err != nil {
@@ -48,13 +48,13 @@ func (w *world) export(t *testing.T, user string) *http.Response {
 
 // A client must never take a part of the file for the whole.
 func TestADownloadIsWholeOrBroken(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	for _, stopped := range []error{nil, errors.New("it was stopped")} {
-		w.copies.write = func(to io.Writer, _ entity.Caller, _ func() error) error {
+		fx.copies.write = func(to io.Writer, _ entity.Caller, _ func() error) error {
 			_, err := to.Write(make([]byte, 100_000))
 			return errors.Join(err, stopped)
 		}
-		body, err := io.ReadAll(w.export(t, "ann").Body)
+		body, err := io.ReadAll(fx.export(t, "ann").Body)
 		if (err == nil) != (stopped == nil) {
 			t.Errorf("stopped by %v: the client reads %d bytes and gets %v", stopped, len(body), err)
 		}
@@ -65,19 +65,19 @@ func TestADownloadIsWholeOrBroken(t *testing.T) {
 }
 
 func TestFewDownloadAtTheSameTime(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	end := make(chan struct{})
-	w.copies.write = func(io.Writer, entity.Caller, func() error) error {
+	fx.copies.write = func(io.Writer, entity.Caller, func() error) error {
 		<-end
 		return nil
 	}
 	people := []string{"ann", "bob", "cat", "dan"}
 	var open []*http.Response
 	for _, user := range people[:maxExports] {
-		open = append(open, w.export(t, user))
+		open = append(open, fx.export(t, user))
 	}
 	for user, want := range map[string]int{"ann": http.StatusConflict, "eve": http.StatusServiceUnavailable} {
-		if got := w.export(t, user).StatusCode; got != want {
+		if got := fx.export(t, user).StatusCode; got != want {
 			t.Errorf("%s gets %d, want %d", user, got, want)
 		}
 	}
@@ -88,17 +88,17 @@ func TestFewDownloadAtTheSameTime(t *testing.T) {
 		}
 	}
 	for _, user := range []string{"ann", "eve"} {
-		if got := w.export(t, user).StatusCode; got != http.StatusOK {
+		if got := fx.export(t, user).StatusCode; got != http.StatusOK {
 			t.Errorf("afterwards %s gets %d, want 200", user, got)
 		}
 	}
 }
 
 func TestADownloadNeedsPermission(t *testing.T) {
-	w := start(t, nil)
-	w.copies.permit = func() error { return entity.Errorf(entity.Conflict, "not yet") }
+	fx := start(t, nil)
+	fx.copies.permit = func() error { return entity.Errorf(entity.Conflict, "not yet") }
 	for range 2 { // The first one has ended.
-		resp := w.export(t, "ann")
+		resp := fx.export(t, "ann")
 		if body, err := io.ReadAll(resp.Body); resp.StatusCode != http.StatusConflict || err != nil {
 			t.Errorf("got %d %s, %v; want 409", resp.StatusCode, body, err)
 		}
@@ -107,21 +107,21 @@ func TestADownloadNeedsPermission(t *testing.T) {
 
 // Whoever holds a stolen phone gets no more of the copy once that phone is signed out.
 func TestADownloadEndsWhenTheDeviceIsSignedOut(t *testing.T) {
-	w := start(t, nil)
-	out := &strict{node: w.node}
-	w.copies.write = func(_ io.Writer, _ entity.Caller, allowed func() error) error {
+	fx := start(t, nil)
+	out := &refusingSubmitter{fakeNode: fx.node}
+	fx.copies.write = func(_ io.Writer, _ entity.Caller, allowed func() error) error {
 		if err := allowed(); err != nil {
 			t.Errorf("before: %v", err)
 		}
-		w.signOuts.Add(1)
+		fx.signOuts.Add(1)
 		out.refuse.Store(entity.Errorf(entity.Unauthorized, "this device was signed out"))
 		if allowed() == nil {
 			t.Error("the device is signed out, and goes on")
 		}
 		return nil
 	}
-	w.door.submitter = out
-	if _, err := io.ReadAll(w.export(t, "ann").Body); err != nil {
+	fx.server.submitter = out
+	if _, err := io.ReadAll(fx.export(t, "ann").Body); err != nil {
 		t.Error(err)
 	}
 }
@@ -130,9 +130,9 @@ func TestOneTenantCannotTakeAllDownloads(t *testing.T) {
 	var e exports
 	now := time.Now()
 	for i := range uint64(maxExports) {
-		e.begin(ratelimit.User{Tenant: 1, Number: i}, &place{began: now})
+		e.begin(ratelimit.User{Tenant: 1, Number: i}, &exportSlot{began: now})
 	}
-	if first, second := e.begin(ratelimit.User{Tenant: 2, Number: 1}, &place{began: now}), e.begin(ratelimit.User{Tenant: 2, Number: 2}, &place{began: now}); first != nil || second == nil {
+	if first, second := e.begin(ratelimit.User{Tenant: 2, Number: 1}, &exportSlot{began: now}), e.begin(ratelimit.User{Tenant: 2, Number: 2}, &exportSlot{began: now}); first != nil || second == nil {
 		t.Errorf("another tenant gets %v and %v, want one download", first, second)
 	}
 }
@@ -143,26 +143,26 @@ func TestWhoDownloadsAgainAndAgainLeavesRoomForOthers(t *testing.T) {
 	now := time.Now()
 	for range 2 {
 		for i := range uint64(2 * maxExports) {
-			if who := (ratelimit.User{Tenant: 1, Number: i}); e.begin(who, &place{began: now}) == nil {
+			if who := (ratelimit.User{Tenant: 1, Number: i}); e.begin(who, &exportSlot{began: now}) == nil {
 				e.end(who, now)
 			}
 		}
 	}
 	for i := range uint64(2 * maxExports) {
-		e.begin(ratelimit.User{Tenant: 1, Number: i}, &place{began: now})
+		e.begin(ratelimit.User{Tenant: 1, Number: i}, &exportSlot{began: now})
 	}
-	if p := e.begin(ratelimit.User{Tenant: 1, Number: 100}, &place{began: now}); p != nil {
+	if p := e.begin(ratelimit.User{Tenant: 1, Number: 100}, &exportSlot{began: now}); p != nil {
 		t.Errorf("somebody else gets %v", p.Detail)
 	}
-	if p := e.begin(ratelimit.User{Tenant: 1, Number: 7}, &place{began: now.Add(exportAgain)}); p != nil || len(e.ended) > 0 {
+	if p := e.begin(ratelimit.User{Tenant: 1, Number: 7}, &exportSlot{began: now.Add(exportCooldown)}); p != nil || len(e.ended) > 0 {
 		t.Errorf("later one of them gets %v, and %d are remembered", p, len(e.ended))
 	}
 }
 
-// They read just fast enough for leastRate, and their copies are large.
+// They read just fast enough for minExportRate, and their copies are large.
 func TestASlowDownloadGivesWayToSomebodyWhoWaits(t *testing.T) {
-	w := start(t, nil)
-	w.copies.write = func(to io.Writer, who entity.Caller, _ func() error) (err error) {
+	fx := start(t, nil)
+	fx.copies.write = func(to io.Writer, who entity.Caller, _ func() error) (err error) {
 		for err == nil && who.User != "ann" {
 			_, err = to.Write(make([]byte, 1<<20))
 		}
@@ -170,25 +170,25 @@ func TestASlowDownloadGivesWayToSomebodyWhoWaits(t *testing.T) {
 	}
 	slow := map[string]*http.Response{}
 	for _, user := range []string{"bob", "cat", "dan", "eve"} {
-		slow[user] = w.export(t, user)
+		slow[user] = fx.export(t, user)
 	}
-	if got := w.export(t, "ann").StatusCode; got != http.StatusServiceUnavailable {
+	if got := fx.export(t, "ann").StatusCode; got != http.StatusServiceUnavailable {
 		t.Fatalf("ann gets %d while nobody is behind", got)
 	}
-	w.door.exports.mu.Lock()
-	for _, p := range w.door.exports.who {
+	fx.server.exports.mu.Lock()
+	for _, p := range fx.server.exports.who {
 		p.began = p.began.Add(-time.Hour)
 	}
-	w.door.exports.mu.Unlock()
+	fx.server.exports.mu.Unlock()
 
-	w.copies.permit = func() error { return entity.Errorf(entity.NotFound, "there is no copy") }
+	fx.copies.permit = func() error { return entity.Errorf(entity.NotFound, "there is no copy") }
 	for range maxExports + 1 {
-		if got := w.export(t, "fay").StatusCode; got != http.StatusNotFound {
+		if got := fx.export(t, "fay").StatusCode; got != http.StatusNotFound {
 			t.Fatalf("somebody without a copy gets %d", got)
 		}
 	}
-	w.copies.permit = nil
-	if got := w.export(t, "ann").StatusCode; got != http.StatusOK {
+	fx.copies.permit = nil
+	if got := fx.export(t, "ann").StatusCode; got != http.StatusOK {
 		t.Fatalf("ann gets %d, although all are behind", got)
 	}
 	broken := 0
@@ -206,11 +206,11 @@ func TestWhoHasGivenWayStopsNobody(t *testing.T) {
 	var e exports
 	now := time.Now()
 	for i := range uint64(maxExports + 1) {
-		if e.begin(ratelimit.User{Tenant: 1, Number: i}, &place{began: now}); i == 0 {
+		if e.begin(ratelimit.User{Tenant: 1, Number: i}, &exportSlot{began: now}); i == 0 {
 			e.end(ratelimit.User{Tenant: 1}, now)
 		}
 	}
-	if e.begin(ratelimit.User{Tenant: 1}, &place{began: now.Add(time.Minute)}) == nil {
+	if e.begin(ratelimit.User{Tenant: 1}, &exportSlot{began: now.Add(time.Minute)}) == nil {
 		t.Error("they take the place of somebody else")
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"kith/gateway/wire"
 )
 
-// once lists the header fields that must not be repeated: a proxy might use the first value
+// singletonHeaders lists the header fields that must not be repeated: a proxy might use the first value
 // and this server the second.
-var once = [...][]byte{
+var singletonHeaders = [...][]byte{
 	fieldHost:             []byte("host"),
 	fieldContentLength:    []byte("content-length"),
 	fieldTransferEncoding: []byte("transfer-encoding"),
@@ -51,7 +51,7 @@ var (
 // framingFault returns why a request is invalid or could mean something else to a proxy.
 // It returns an empty string if the request is fine.
 func framingFault(ctx *fasthttp.RequestCtx) string {
-	if ctx.Conn().(*conn).intake.bare {
+	if ctx.Conn().(*conn).inspector.bare {
 		return "the first line does not end with a carriage return and a line feed"
 	}
 	h := &ctx.Request.Header
@@ -109,7 +109,7 @@ func (h *header) add(line []byte) (fault string) {
 			return "a header field has a control character"
 		}
 	}
-	for i, single := range once {
+	for i, single := range singletonHeaders {
 		if len(name) != len(single) || !bytes.EqualFold(name, single) {
 			continue
 		}

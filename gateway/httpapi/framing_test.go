@@ -17,9 +17,9 @@ import (
 
 // exchangeRaw sends bytes on a new connection and closes its side of the stream. It
 // returns everything that the server sends until it closes the connection.
-func (w *world) exchangeRaw(tb testing.TB, request string) string {
+func (fx *fixture) exchangeRaw(tb testing.TB, request string) string {
 	tb.Helper()
-	c := w.dial(tb)
+	c := fx.dial(tb)
 	if _, err := io.WriteString(c, request); err != nil {
 		tb.Fatal(err)
 	}
@@ -33,9 +33,9 @@ func (w *world) exchangeRaw(tb testing.TB, request string) string {
 	return string(answer)
 }
 
-func (w *world) dial(tb testing.TB) net.Conn {
+func (fx *fixture) dial(tb testing.TB) net.Conn {
 	tb.Helper()
-	c, err := net.Dial("tcp", w.addr)
+	c, err := net.Dial("tcp", fx.addr)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -67,9 +67,9 @@ func statuses(tb testing.TB, stream string) (all []int) {
 const smuggled = "GET / HTTP/1.1\r\nHost: x\r\n\r\n"
 
 func TestABodyEndsWhereItsHeaderSays(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	const get = "GET / HTTP/1.1\r\nHost: x\r\n"
-	post := "POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: Bearer " + w.token(t, "one", "ann", "phone") + "\r\n"
+	post := "POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: Bearer " + fx.token(t, "one", "ann", "phone") + "\r\n"
 	chunks := post + "Transfer-Encoding: chunked\r\n\r\n"
 	whole := fmt.Sprintf("%x\r\n%s\r\n", len(hello), hello)
 	n := len(hello)
@@ -103,7 +103,7 @@ func TestABodyEndsWhereItsHeaderSays(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			stream := w.exchangeRaw(t, c.request)
+			stream := fx.exchangeRaw(t, c.request)
 			if got := statuses(t, stream); fmt.Sprint(got) != fmt.Sprint(c.want) {
 				t.Fatalf("statuses = %v, want %v in %q", got, c.want, stream)
 			}
@@ -112,19 +112,19 @@ func TestABodyEndsWhereItsHeaderSays(t *testing.T) {
 			}
 		})
 	}
-	if got := w.counted(t, "kith_http_panics_total", ""); got != 0 {
+	if got := fx.counted(t, "kith_http_panics_total", ""); got != 0 {
 		t.Errorf("%v panics", got)
 	}
 }
 
 func TestAConnectionServesOneRequestAfterAnother(t *testing.T) {
-	w := start(t, nil)
-	c := w.dial(t)
+	fx := start(t, nil)
+	c := fx.dial(t)
 	answers := bufio.NewReader(c)
 	for i, want := range []int{200, 200, 200, 404, 200} {
-		request := w.request(t, "Messages.Send", hello)
+		request := fx.request(t, "Messages.Send", hello)
 		if want == 404 {
-			request = w.request(t, "No.Such", "")
+			request = fx.request(t, "No.Such", "")
 		}
 		if err := request.Write(c); err != nil {
 			t.Fatal(err)
@@ -161,14 +161,14 @@ func FuzzHeaderFault(f *testing.F) {
 }
 
 func TestABodyThatIsTooLarge(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	large := bytes.Repeat([]byte("x"), 3<<20) // More than the socket's buffers can store.
 	bodies := map[string]io.Reader{
 		"with its length": bytes.NewReader(large),
 		"in chunks":       bytes.NewReader(large),
 	}
 	for name, body := range bodies {
-		r := w.request(t, "Messages.Send", "")
+		r := fx.request(t, "Messages.Send", "")
 		r.Body, r.ContentLength = io.NopCloser(body), -1
 		if name == "with its length" {
 			r.ContentLength = int64(len(large))
@@ -182,17 +182,17 @@ func TestABodyThatIsTooLarge(t *testing.T) {
 }
 
 func TestABodyOfTheLimitIsRead(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	text := strings.Repeat("x", wire.MaxMessageBytes-len(hello)+len("hello"))
-	resp, b := do(t, w.request(t, "Messages.Send", strings.Replace(hello, "hello", text, 1)))
+	resp, b := do(t, fx.request(t, "Messages.Send", strings.Replace(hello, "hello", text, 1)))
 	if resp.StatusCode != http.StatusOK {
 		t.Errorf("status = %d, want 200: %s", resp.StatusCode, b)
 	}
 }
 
 func TestAClientThatSendsTooMuchStillGetsItsResponse(t *testing.T) {
-	w := start(t, nil)
-	c := w.dial(t)
+	fx := start(t, nil)
+	c := fx.dial(t)
 	if _, err := fmt.Fprintf(c, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n", 2<<20); err != nil {
 		t.Fatal(err)
 	}
@@ -207,17 +207,17 @@ func TestAClientThatSendsTooMuchStillGetsItsResponse(t *testing.T) {
 }
 
 func TestAHeaderThatIsTooLarge(t *testing.T) {
-	w := start(t, nil)
-	stream := w.exchangeRaw(t, "GET / HTTP/1.1\r\nHost: x\r\nX: "+strings.Repeat("x", 9<<10)+"\r\n\r\n")
+	fx := start(t, nil)
+	stream := fx.exchangeRaw(t, "GET / HTTP/1.1\r\nHost: x\r\nX: "+strings.Repeat("x", 9<<10)+"\r\n\r\n")
 	if !strings.HasPrefix(stream, "HTTP/1.1 431 ") || !strings.Contains(stream, `"limit":8192`) {
 		t.Errorf("answer = %q, want 431 with the limit", stream)
 	}
 }
 
-// A stalled connection is one whose client has sent something and then nothing more. A
+// A stalledConn connection is one whose client has sent something and then nothing more. A
 // read that waits for the rest fails at once with the deadline's error, without waiting
 // for the deadline.
-type stalled struct {
+type stalledConn struct {
 	net.Conn
 	sent   io.Reader
 	answer bytes.Buffer
@@ -226,14 +226,14 @@ type stalled struct {
 	over   chan struct{} // closed with the connection; after that the fields above may be read
 }
 
-func (s *stalled) RemoteAddr() net.Addr               { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1} }
-func (s *stalled) SetDeadline(by time.Time) error     { return s.SetReadDeadline(by) }
-func (s *stalled) SetWriteDeadline(time.Time) error   { return nil }
-func (s *stalled) SetReadDeadline(by time.Time) error { s.by = by; return nil }
-func (s *stalled) Write(b []byte) (int, error)        { return s.answer.Write(b) }
-func (s *stalled) Close() error                       { close(s.over); return nil }
+func (s *stalledConn) RemoteAddr() net.Addr               { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1} }
+func (s *stalledConn) SetDeadline(by time.Time) error     { return s.SetReadDeadline(by) }
+func (s *stalledConn) SetWriteDeadline(time.Time) error   { return nil }
+func (s *stalledConn) SetReadDeadline(by time.Time) error { s.by = by; return nil }
+func (s *stalledConn) Write(b []byte) (int, error)        { return s.answer.Write(b) }
+func (s *stalledConn) Close() error                       { close(s.over); return nil }
 
-func (s *stalled) Read(b []byte) (int, error) {
+func (s *stalledConn) Read(b []byte) (int, error) {
 	if n, err := s.sent.Read(b); err == nil {
 		return n, nil
 	}
@@ -241,13 +241,13 @@ func (s *stalled) Read(b []byte) (int, error) {
 	return 0, &net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}
 }
 
-// A handing listener returns a given connection first, and then those that it accepts.
-type handing struct {
+// A presetListener listener returns a given connection first, and then those that it accepts.
+type presetListener struct {
 	net.Listener
 	first chan net.Conn
 }
 
-func (h *handing) Accept() (net.Conn, error) {
+func (h *presetListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-h.first:
 		return c, nil
@@ -274,16 +274,16 @@ func TestSlowClientsAreDisconnected(t *testing.T) {
 		{"idle", "GET / HTTP/1.1\r\nHost: x\r\n\r\n", idle, "HTTP/1.1 200 "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := prepare(t, func(c *Config) { c.HeaderTimeout, c.BodyTimeout, c.IdleTimeout = header, body, idle })
+			fx := prepare(t, func(c *Config) { c.HeaderTimeout, c.BodyTimeout, c.IdleTimeout = header, body, idle })
 			ln, err := net.Listen("tcp", "127.0.0.1:0")
 			if err != nil {
 				t.Fatal(err)
 			}
-			sent := strings.Replace(c.sent, "TOKEN", w.token(t, "one", "ann", "phone"), 1)
-			conn := &stalled{sent: strings.NewReader(sent), over: make(chan struct{})}
+			sent := strings.Replace(c.sent, "TOKEN", fx.token(t, "one", "ann", "phone"), 1)
+			conn := &stalledConn{sent: strings.NewReader(sent), over: make(chan struct{})}
 			first := make(chan net.Conn, 1)
 			first <- conn
-			w.listen(t, &handing{ln, first})
+			fx.listen(t, &presetListener{ln, first})
 			<-conn.over
 			if answer := conn.answer.String(); conn.waited != c.wait || !strings.HasPrefix(answer, c.want) || c.want == "" && answer != "" {
 				t.Errorf("after %v the answer is %q, want %s after %v", conn.waited, answer, c.want, c.wait)

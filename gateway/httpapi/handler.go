@@ -14,13 +14,13 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// A Desk answers the methods that have the option `gateway`. It may wait.
-type Desk interface {
-	Answer(v *Visit, req proto.Message) (proto.Message, error)
+// A Handler answers the methods that have the option `gateway`. It may wait.
+type Handler interface {
+	Answer(v *RequestInfo, req proto.Message) (proto.Message, error)
 }
 
-// A Visit is what a Desk knows about a request, apart from its body.
-type Visit struct {
+// A RequestInfo is what a Desk knows about a request, apart from its body.
+type RequestInfo struct {
 	Caller    entity.Caller // zero if the method needs no token
 	From      netip.Addr
 	Host      string // under which the client knows the server
@@ -32,21 +32,21 @@ type Visit struct {
 	Allowed func() error
 }
 
-// visit passes a request to the Desk of its service.
-func (d *Door) visit(x *exchange, req proto.Message) (proto.Message, *problem) {
+// callHandler passes a request to the Desk of its service.
+func (s *Server) callHandler(x *exchange, req proto.Message) (proto.Message, *problem) {
 	if err := x.route.method.CheckCaller(x.caller); err != nil {
 		return nil, refusal(err)
 	}
-	if file, ok := req.(*pb.LinkFileRequest); ok && d.depot != nil {
-		return d.link(x, file)
+	if file, ok := req.(*pb.LinkFileRequest); ok && s.files != nil {
+		return s.link(x, file)
 	}
-	v := &Visit{Caller: x.caller, From: d.client(x), Host: x.host(), Cookie: func(name string) string { return string(x.ctx.Request.Header.Cookie(name)) }}
+	v := &RequestInfo{Caller: x.caller, From: s.client(x), Host: x.host(), Cookie: func(name string) string { return string(x.ctx.Request.Header.Cookie(name)) }}
 	service, _, _ := strings.Cut(x.route.method.Name, ".")
-	desk, own := d.desks[service]
+	desk, own := s.handlers[service]
 	if own {
-		v.MayRead, v.Allowed = x.mayRead(), d.staysAllowed(x)
+		v.MayRead, v.Allowed = x.mayRead(), s.stillAllowedConcurrent(x)
 	} else {
-		desk = d.desk
+		desk = s.handler
 	}
 	reply, err := desk.Answer(v, req)
 	if v.SetCookie != nil {
@@ -57,15 +57,15 @@ func (d *Door) visit(x *exchange, req proto.Message) (proto.Message, *problem) {
 	}
 	refused := entity.Public(err)
 	if refused.Code == entity.Internal {
-		d.log.Error("the gateway could not answer", "method", x.route.name, "error", err)
+		s.log.Error("the gateway could not answer", "method", x.route.name, "error", err)
 	}
 	return nil, refusal(refused)
 }
 
-// ShowHere serves a text to browsers on this machine, and makes them ask again every few seconds. A site
+// ServeLocalText serves a text to browsers on this machine, and makes them ask again every few seconds. A site
 // whose name leads to this machine does not get it. Call it before Serve.
-func (d *Door) ShowHere(path string, text func() string) {
-	d.addRoute(path, "page", func(x *exchange) *problem {
+func (s *Server) ServeLocalText(path string, text func() string) {
+	s.addRoute(path, "page", func(x *exchange) *problem {
 		if !ratelimit.IsLoopback(x.host()) || x.ctx.Request.Header.Peek("X-Forwarded-For") != nil {
 			return refuse(entity.Denied, "this page is only for the machine on which the server runs")
 		}

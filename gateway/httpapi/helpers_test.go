@@ -34,14 +34,14 @@ func registry(tb testing.TB) *entity.Registry {
 	return r
 }
 
-// node is a Submitter in memory. It records its calls and answers as the test says.
-type node struct {
+// fakeNode is a Submitter in memory. It records its calls and answers as the test says.
+type fakeNode struct {
 	mu     sync.Mutex // guards the fields below
 	calls  []*entity.Call
 	answer func(c *entity.Call, done func(entity.Result)) // nil: ordinary
 }
 
-func (n *node) Submit(c *entity.Call, done func(entity.Result)) {
+func (n *fakeNode) Submit(c *entity.Call, done func(entity.Result)) {
 	n.mu.Lock()
 	n.calls = append(n.calls, c)
 	answer := n.answer
@@ -71,14 +71,14 @@ func refusing(e *entity.Error) func(*entity.Call, func(entity.Result)) {
 	return func(_ *entity.Call, done func(entity.Result)) { go done(entity.Result{Err: e}) }
 }
 
-func (n *node) answers(f func(*entity.Call, func(entity.Result))) {
+func (n *fakeNode) answers(f func(*entity.Call, func(entity.Result))) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.answer = f
 }
 
 // asked returns the calls of a method so far.
-func (n *node) asked(method string) (calls []*entity.Call) {
+func (n *fakeNode) asked(method string) (calls []*entity.Call) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, c := range n.calls {
@@ -89,19 +89,19 @@ func (n *node) asked(method string) (calls []*entity.Call) {
 	return calls
 }
 
-// world is a Door on loopback with its dependencies.
-type world struct {
-	door     *Door
+// fixture is a Door on loopback with its dependencies.
+type fixture struct {
+	server   *Server
 	ln       net.Listener
 	addr     string
-	node     *node
+	node     *fakeNode
 	metrics  *prometheus.Registry
 	requests *ratelimit.Requests // another door would share them
 	log      *syncBuffer
 	key      ed25519.PrivateKey
 	served   chan error // what Serve returned
 	signOuts atomic.Uint32
-	copies   copies
+	copies   fakeExporter
 
 	mu     sync.Mutex // guards the fields below
 	policy entity.Policy
@@ -127,42 +127,42 @@ func (s *syncBuffer) String() string {
 }
 
 // start serves the HTTP API until the test ends.
-func start(tb testing.TB, change func(*Config)) *world {
+func start(tb testing.TB, change func(*Config)) *fixture {
 	tb.Helper()
-	w := prepare(tb, change)
+	fx := prepare(tb, change)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		tb.Fatal(err)
 	}
-	w.listen(tb, ln)
-	return w
+	fx.listen(tb, ln)
+	return fx
 }
 
 // listen serves w.door until the test ends.
-func (w *world) listen(tb testing.TB, ln net.Listener) {
+func (fx *fixture) listen(tb testing.TB, ln net.Listener) {
 	tb.Helper()
-	w.ln, w.addr = ln, ln.Addr().String()
-	go func() { w.served <- w.door.Serve(ln) }()
+	fx.ln, fx.addr = ln, ln.Addr().String()
+	go func() { fx.served <- fx.server.Serve(ln) }()
 	tb.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 		defer cancel()
-		_ = w.door.Shutdown(ctx) // Connections of the test may be left.
-		if err := <-w.served; err != nil {
+		_ = fx.server.Shutdown(ctx) // Connections of the test may be left.
+		if err := <-fx.served; err != nil {
 			tb.Errorf("Serve = %v, want nil", err)
 		}
 	})
 }
 
 // prepare makes a Door that does not listen.
-func prepare(tb testing.TB, change func(*Config)) *world {
+func prepare(tb testing.TB, change func(*Config)) *fixture {
 	tb.Helper()
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		tb.Fatal(err)
 	}
 	dev, _ := entity.Profile("dev")
-	w := &world{
-		node: &node{}, metrics: prometheus.NewRegistry(), requests: ratelimit.NewRequests(), log: &syncBuffer{}, key: key,
+	fx := &fixture{
+		node: &fakeNode{}, metrics: prometheus.NewRegistry(), requests: ratelimit.NewRequests(), log: &syncBuffer{}, key: key,
 		served: make(chan error, 1), policy: dev, clock: time.Now(),
 	}
 	tenants := []auth.Tenant{
@@ -177,35 +177,35 @@ func prepare(tb testing.TB, change func(*Config)) *world {
 	if change != nil {
 		change(&cfg)
 	}
-	w.door, err = New(cfg, Deps{
-		Registry: registry(tb), Submitter: w.node, Tokens: auth.NewCache(verifier, auth.CacheTokens), Policy: w.policyOf,
-		Requests: w.requests, SignOuts: func(entity.Caller) uint32 { return w.signOuts.Load() }, Now: w.now, Metrics: w.metrics, Log: slog.New(slog.NewTextHandler(w.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
-		Exporter: &w.copies,
+	fx.server, err = New(cfg, Deps{
+		Registry: registry(tb), Submitter: fx.node, Tokens: auth.NewCache(verifier, auth.DefaultCacheSize), Policy: fx.policyOf,
+		Requests: fx.requests, SignOuts: func(entity.Caller) uint32 { return fx.signOuts.Load() }, Now: fx.now, Metrics: fx.metrics, Log: slog.New(slog.NewTextHandler(fx.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
+		Exporter: &fx.copies,
 	})
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return w
+	return fx
 }
 
-func (w *world) policyOf(entity.Tenant) *entity.Policy {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	p := w.policy
+func (fx *fixture) policyOf(entity.Tenant) *entity.Policy {
+	fx.mu.Lock()
+	defer fx.mu.Unlock()
+	p := fx.policy
 	return &p
 }
 
-func (w *world) now() time.Time {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.clock
+func (fx *fixture) now() time.Time {
+	fx.mu.Lock()
+	defer fx.mu.Unlock()
+	return fx.clock
 }
 
 // token returns a token for a user on their phone.
-func (w *world) token(tb testing.TB, tenant, user, device string) string {
+func (fx *fixture) token(tb testing.TB, tenant, user, device string) string {
 	tb.Helper()
 	now := time.Now().Unix()
-	token, err := auth.Mint(w.key, auth.Claims{User: user, Tenant: tenant, Device: device, IssuedAt: now, Expires: now + 3600})
+	token, err := auth.Mint(fx.key, auth.Claims{User: user, Tenant: tenant, Device: device, IssuedAt: now, Expires: now + 3600})
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -213,13 +213,13 @@ func (w *world) token(tb testing.TB, tenant, user, device string) string {
 }
 
 // request returns one of ann's POST requests, which the test may change.
-func (w *world) request(tb testing.TB, method, body string) *http.Request {
+func (fx *fixture) request(tb testing.TB, method, body string) *http.Request {
 	tb.Helper()
-	r, err := http.NewRequest(http.MethodPost, "http://"+w.addr+"/v1/"+method, strings.NewReader(body))
+	r, err := http.NewRequest(http.MethodPost, "http://"+fx.addr+"/v1/"+method, strings.NewReader(body))
 	if err != nil {
 		tb.Fatal(err)
 	}
-	r.Header.Set("Authorization", "Bearer "+w.token(tb, "one", "ann", "phone"))
+	r.Header.Set("Authorization", "Bearer "+fx.token(tb, "one", "ann", "phone"))
 	r.Header.Set("Content-Type", "application/json")
 	return r
 }
@@ -276,9 +276,9 @@ func wantProblem(tb testing.TB, resp *http.Response, body []byte, status int, co
 
 // counted returns the value of a counter or gauge, or the number of observations of a
 // histogram, with labels as in "method=a,code=b".
-func (w *world) counted(tb testing.TB, name, labels string) float64 {
+func (fx *fixture) counted(tb testing.TB, name, labels string) float64 {
 	tb.Helper()
-	families, err := w.metrics.Gather()
+	families, err := fx.metrics.Gather()
 	if err != nil {
 		tb.Fatal(err)
 	}

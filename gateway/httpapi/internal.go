@@ -62,35 +62,35 @@ type InternalDeps struct {
 	MetricsTokenFile string   // file with the token for /metrics; empty: there is no token
 }
 
-// Internal is the HTTP server for operators. It has two listeners. At a TCP address,
+// InternalServer is the HTTP server for operators. It has two listeners. At a TCP address,
 // everybody can see whether the server is healthy, and clients with the metrics token can
 // read the metrics. All other pages show data from memory or change something, so they
 // are only at a Unix socket, where the kernel identifies the user. There they can
 // get a link that lets their browser use some of these pages (console.go).
-type Internal struct {
+type InternalServer struct {
 	deps    InternalDeps
 	pages   map[string]fasthttp.RequestHandler // by path
 	acts    map[string]action                  // by path
 	profile fasthttp.RequestHandler            // the index of the profiles, and the profiles that have no page of their own
 
-	passes passes
+	sessions consoleSessions
 
-	address, socket *server
+	address, socket *baseServer
 	port            atomic.Pointer[net.TCPAddr] // at which address listens
 }
 
 // NewInternal returns an Internal. It listens when Serve and ServeOperator are called.
-func NewInternal(deps InternalDeps) (*Internal, error) {
+func NewInternal(deps InternalDeps) (*InternalServer, error) {
 	if deps.MetricsTokenFile != "" {
 		if _, err := auth.ReadSecret(deps.MetricsTokenFile); err != nil {
 			return nil, fmt.Errorf("read the token for metrics: %w", err)
 		}
 	}
-	crowd, err := newCrowd(deps.Metrics, "internal", "the internal listener")
+	connMetrics, err := newConnMetrics(deps.Metrics, "internal", "the internal listener")
 	if err != nil {
 		return nil, err
 	}
-	i := &Internal{deps: deps, profile: fasthttpadaptor.NewFastHTTPHandlerFunc(pprof.Index)}
+	i := &InternalServer{deps: deps, profile: fasthttpadaptor.NewFastHTTPHandlerFunc(pprof.Index)}
 	version := page(ThisBuild(deps.Version))
 	i.pages = map[string]fasthttp.RequestHandler{
 		"/healthz":           i.healthz,
@@ -106,11 +106,11 @@ func NewInternal(deps InternalDeps) (*Internal, error) {
 	if err := i.addConsole(); err != nil {
 		return nil, fmt.Errorf("the console: %w", err)
 	}
-	door := func(most int, proven bool) *server {
-		s := settings(internalReadTimeout, internalIdleTimeout, internalWriteTimeout)
-		s.Handler = func(ctx *fasthttp.RequestCtx) { i.serve(ctx, proven) }
-		s.MaxRequestBodySize = internalBodyBytes
-		return newServer(s, limits{conns: most, perIP: most}, crowd)
+	door := func(most int, proven bool) *baseServer {
+		srv := settings(internalReadTimeout, internalIdleTimeout, internalWriteTimeout)
+		srv.Handler = func(ctx *fasthttp.RequestCtx) { i.serve(ctx, proven) }
+		srv.MaxRequestBodySize = internalBodyBytes
+		return newBaseServer(srv, limits{conns: most, perIP: most}, connMetrics)
 	}
 	i.address, i.socket = door(InternalConns-operatorConns, false), door(operatorConns, true)
 	return i, nil
@@ -135,18 +135,18 @@ func metricsPage(all, brief prometheus.Gatherer) fasthttp.RequestHandler {
 }
 
 // Serve serves the connections of ln, which may come from anybody, until Shutdown.
-func (i *Internal) Serve(ln net.Listener) error {
+func (i *InternalServer) Serve(ln net.Listener) error {
 	port, _ := ln.Addr().(*net.TCPAddr)
 	i.port.Store(port)
 	return i.address.serve(ln)
 }
 
 // ServeOperator serves the connections of a listener that ListenOperator made.
-func (i *Internal) ServeOperator(ln net.Listener) error { return i.socket.serve(ln) }
+func (i *InternalServer) ServeOperator(ln net.Listener) error { return i.socket.serve(ln) }
 
 // Shutdown ends Serve and ServeOperator like Door.Shutdown. Call it last: until then the
 // operator can see what the process is waiting for.
-func (i *Internal) Shutdown(ctx context.Context) error {
+func (i *InternalServer) Shutdown(ctx context.Context) error {
 	return errors.Join(i.address.shutdown(ctx), i.socket.shutdown(ctx))
 }
 
@@ -154,7 +154,7 @@ func (i *Internal) Shutdown(ctx context.Context) error {
 const profiles = "/debug/pprof/"
 
 // serve answers a request. proven means that it came through the operator's socket.
-func (i *Internal) serve(ctx *fasthttp.RequestCtx, proven bool) {
+func (i *InternalServer) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	path := string(ctx.Path())
 	defer func() {
 		if r := recover(); r != nil {
@@ -162,29 +162,29 @@ func (i *Internal) serve(ctx *fasthttp.RequestCtx, proven bool) {
 			newProblem(fasthttp.StatusInternalServerError, "internal", "the page failed because of a bug; see the log").write(ctx)
 		}
 	}()
-	secure(ctx)
+	setSecurityHeaders(ctx)
 	if fault := framingFault(ctx); fault != "" {
 		p := refuse(entity.Invalid, "%s", fault)
 		p.hangUp = true
 		p.write(ctx)
 		return
 	}
-	ctx.Conn().(*conn).work()
+	ctx.Conn().(*conn).markBusy()
 	page := i.pages[path]
 	if page == nil && strings.HasPrefix(path, profiles) {
 		page = i.profile
 	}
 	act, acts := i.acts[path]
-	refused, operator := i.foreign(ctx), func() string { return operatorOf(ctx) }
+	refused, operator := i.refuseCrossSite(ctx), func() string { return operatorOf(ctx) }
 	switch {
 	case proven && isConsole(path): // Through a tunnel to the socket the page would have all rights.
 		refused = refuse(entity.Denied, "the console is at listen.internal; kith console prints its link")
-	case proven && i.misled(ctx):
+	case proven && i.wrongPort(ctx):
 		refused = refuse(entity.Denied, "another program listens at that address, and has named the socket of this server; name your server's configuration with --config")
 	case refused != nil, proven:
-	case act.console && len(ctx.Request.Header.Peek(consoleField)) > 0:
+	case act.console && len(ctx.Request.Header.Peek(consoleHeader)) > 0:
 		var name string
-		name, refused = i.passes.holder(ctx)
+		name, refused = i.sessions.operator(ctx)
 		operator = func() string { return name }
 	case acts || page != nil && !isConsole(path):
 		refused = i.operatorOnly(ctx, path)
@@ -193,11 +193,11 @@ func (i *Internal) serve(ctx *fasthttp.RequestCtx, proven bool) {
 	case refused != nil:
 		refused.write(ctx)
 	case path == sessionPath:
-		i.passes.serve(ctx)
+		i.sessions.serve(ctx)
 	case acts:
 		i.administer(ctx, act, operator)
 	case page == nil:
-		refuseInternal(ctx, fasthttp.StatusNotFound, "there is no such page; the pages are /console/, /healthz, /readyz, /metrics, /version, "+profiles+" and, for `kith backup`, `kith export`, `kith files`, `kith deadletters`, `kith clock` and `kith mark`, "+admin)
+		refuseInternal(ctx, fasthttp.StatusNotFound, "there is no such page; the pages are /console/, /healthz, /readyz, /metrics, /version, "+profiles+" and, for `kith backup`, `kith export`, `kith files`, `kith deadletters`, `kith clock` and `kith mark`, "+adminPath)
 	case !ctx.IsGet() && !ctx.IsHead():
 		refuseInternal(ctx, fasthttp.StatusMethodNotAllowed, "only GET is allowed here")
 	default:
@@ -215,13 +215,13 @@ func refuseInternal(ctx *fasthttp.RequestCtx, status int, sentence string) {
 
 // healthz reports that the process is alive. Use it, not /readyz, to decide about
 // restarts: a restart does not help against a full disk.
-func (i *Internal) healthz(ctx *fasthttp.RequestCtx) {
+func (i *InternalServer) healthz(ctx *fasthttp.RequestCtx) {
 	ctx.SetContentType("text/plain; charset=utf-8")
 	ctx.SetBodyString("ok\n")
 }
 
 // readyz reports whether the process should get requests, and if not, why.
-func (i *Internal) readyz(ctx *fasthttp.RequestCtx) {
+func (i *InternalServer) readyz(ctx *fasthttp.RequestCtx) {
 	answer := struct {
 		Ready  bool              `json:"ready"`
 		Checks map[string]string `json:"checks"` // "ok" or a sentence

@@ -29,7 +29,7 @@ func serveInternal(tb testing.TB, deps InternalDeps) string {
 	if _, err := newMetrics(metrics); err != nil {
 		tb.Fatal(err)
 	}
-	deps.Metrics, deps.Admin, deps.Version = metrics, &desk{}, "1.2.3"
+	deps.Metrics, deps.Admin, deps.Version = metrics, &fakeAdmin{}, "1.2.3"
 	if deps.Socket == "" {
 		deps.Socket = filepath.Join(tb.TempDir(), "operator.sock")
 	}
@@ -65,7 +65,7 @@ func ask(tb testing.TB, method, url string) (*http.Response, string) {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	resp, body := doBy(tb, Operator(""), r)
+	resp, body := doBy(tb, OperatorClient(""), r)
 	return resp, string(body)
 }
 

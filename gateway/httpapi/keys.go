@@ -10,21 +10,21 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// userField is the header field in which a server key names the user as whom it acts. Without it, it
+// userHeader is the header field in which a server key names the user as whom it acts. Without it, it
 // acts as the tenant.
-const userField = "Kith-User"
+const userHeader = "Kith-User"
 
-// keyed authenticates a request with a server key.
-func (d *Door) keyed(x *exchange, tenant string, hash []byte, next step) *problem {
-	t, key, p := d.serverKey(x, tenant, hash)
+// authenticateKey authenticates a request with a server key.
+func (s *Server) authenticateKey(x *exchange, tenant string, hash []byte, next handlerFunc) *problem {
+	t, key, p := s.serverKey(x, tenant, hash)
 	if p != nil {
 		return p
 	}
-	m, named := x.route.method, x.ctx.Request.Header.PeekAll(userField)
+	m, named := x.route.method, x.ctx.Request.Header.PeekAll(userHeader)
 	user, scope := "", m.AsTenant
 	if len(named) > 0 { // An empty name must not make a mistake speak as the tenant.
 		if user, scope = string(named[0]), m.AsUser; len(named) > 1 || !entity.ValidUserID(user) || entity.IsAssistant(user) {
-			return refuse(entity.Invalid, "%s must name one user: %s", userField, entity.UserIDRule)
+			return refuse(entity.Invalid, "%s must name one user: %s", userHeader, entity.UserIDRule)
 		}
 	}
 	x.caller = entity.KeyCaller(t, key.Name, user)
@@ -36,21 +36,21 @@ func (d *Door) keyed(x *exchange, tenant string, hash []byte, next step) *proble
 	}
 	x.scopes = key.Scopes
 	x.allowed = func() *problem {
-		_, _, p := d.serverKey(x, tenant, hash)
+		_, _, p := s.serverKey(x, tenant, hash)
 		return p
 	}
 	return next(x)
 }
 
 // serverKey reads a key. There is no cache, so one that was revoked is refused from that commit on.
-func (d *Door) serverKey(x *exchange, tenant string, hash []byte) (entity.Tenant, *pb.ServerKey, *problem) {
+func (s *Server) serverKey(x *exchange, tenant string, hash []byte) (entity.Tenant, *pb.ServerKey, *problem) {
 	unknown := refuse(entity.Unauthorized, "this server key does not exist, has expired or was revoked")
-	t, ok := d.tenant(tenant)
+	t, ok := s.tenant(tenant)
 	if !ok {
 		return 0, nil, unknown
 	}
-	from := d.client(x)
-	reply, p := d.await(&entity.Call{Method: d.registry.ByName("Keys.List"), To: entity.TenantRef(t), Caller: ratelimit.Stranger(t, from), Req: &pb.ListKeysRequest{Hash: hash}}, 0)
+	from := s.client(x)
+	reply, p := s.await(&entity.Call{Method: s.registry.ByName("Keys.List"), To: entity.TenantRef(t), Caller: ratelimit.AnonymousCaller(t, from), Req: &pb.ListKeysRequest{Hash: hash}}, 0)
 	if p != nil {
 		return 0, nil, p
 	}
@@ -64,14 +64,14 @@ func (d *Door) serverKey(x *exchange, tenant string, hash []byte) (entity.Tenant
 	return t, found[0], nil
 }
 
-// announce stores that a key acts as a user, before it does. A key is none of their devices. It can
+// recordImpersonation stores that a key acts as a user, before it does. A key is none of their devices. It can
 // manage a user who does not meet a requirement, but not read or write for them.
-func (d *Door) announce(x *exchange) *problem {
+func (s *Server) recordImpersonation(x *exchange) *problem {
 	if x.caller.IsTenant() {
 		return nil
 	}
 	m := x.route.method
-	reply, p := d.await(&entity.Call{Method: d.registry.ByName("Users.Act"), To: x.caller.Ref(), Caller: x.caller, Req: &pb.ActAsUserRequest{Method: m.Name}}, 0)
+	reply, p := s.await(&entity.Call{Method: s.registry.ByName("Users.Act"), To: x.caller.Ref(), Caller: x.caller, Req: &pb.ActAsUserRequest{Method: m.Name}}, 0)
 	if restricted := auth.Required(reply); restricted != nil && !m.Always && (m.AsUser == pb.Op_READ || m.AsUser == pb.Op_WRITE) {
 		return refusal(restricted)
 	}

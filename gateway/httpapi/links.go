@@ -16,13 +16,13 @@ import (
 	"kith/internal/service/files"
 )
 
-// fileLinkLife is how long a link to a file works at most.
-const fileLinkLife = time.Hour
+// fileLinkTTL is how long a link to a file works at most.
+const fileLinkTTL = time.Hour
 
-// A link lets a player or a download fetch one file, which cannot send a token. It is that token and the
+// A fileLink lets a player or a download fetch one file, which cannot send a token. It is that token and the
 // place of the file, encrypted. So each request is checked as if it came from whoever has made the link.
 // The key is only in memory: after a restart clients ask for new links. The nodes of a cluster share one.
-type link struct {
+type fileLink struct {
 	Until         int64          `json:"t"` // Unix seconds, by Door.now
 	Place         []byte         `json:"p"`
 	Authorization string         `json:"a,omitempty"`
@@ -44,78 +44,78 @@ func randomLinkKey() []byte {
 	return key
 }
 
-// ShareLinks makes links with a key of 32 bytes that the other nodes of a cluster have, too. Earlier links still work here.
-func (d *Door) ShareLinks(key []byte) error {
+// SetLinkKey makes links with a key of 32 bytes that the other nodes of a cluster have, too. Earlier links still work here.
+func (s *Server) SetLinkKey(key []byte) error {
 	shared, err := newLinkCipher(key)
 	if err == nil {
-		d.sharedLinks.Store(&shared)
+		s.sharedLinks.Store(&shared)
 	}
 	return err
 }
 
 // linkCipher returns the cipher for new links.
-func (d *Door) linkCipher() cipher.AEAD {
-	if shared := d.sharedLinks.Load(); shared != nil {
+func (s *Server) linkCipher() cipher.AEAD {
+	if shared := s.sharedLinks.Load(); shared != nil {
 		return *shared
 	}
-	return d.links
+	return s.links
 }
 
-func (d *Door) unseal(sealed []byte, ref string) ([]byte, error) {
-	if text, err := d.linkCipher().Open(nil, nil, sealed, []byte(ref)); err == nil {
+func (s *Server) unseal(sealed []byte, ref string) ([]byte, error) {
+	if text, err := s.linkCipher().Open(nil, nil, sealed, []byte(ref)); err == nil {
 		return text, nil
 	}
-	return d.links.Open(nil, nil, sealed, []byte(ref))
+	return s.links.Open(nil, nil, sealed, []byte(ref))
 }
 
 // link answers Files.Link.
-func (d *Door) link(x *exchange, req *pb.LinkFileRequest) (proto.Message, *problem) {
-	if _, err := d.depot.Find(x.caller, req.File, files.Whole); err != nil {
+func (s *Server) link(x *exchange, req *pb.LinkFileRequest) (proto.Message, *problem) {
+	if _, err := s.files.Find(x.caller, req.File, files.Original); err != nil {
 		return nil, fileRefusal(err)
 	}
-	return &pb.LinkFileResponse{Path: d.seal(link{Authorization: x.field(fasthttp.HeaderAuthorization), User: x.field(userField)}, req.File)}, nil
+	return &pb.LinkFileResponse{Path: s.seal(fileLink{Authorization: x.header(fasthttp.HeaderAuthorization), User: x.header(userHeader)}, req.File)}, nil
 }
 
 // ScannerLink returns the path at which a scanner can fetch a file that is held back.
-func (d *Door) ScannerLink(owner entity.Caller, ref string) string {
-	return d.seal(link{Owner: &owner}, &pb.FilePlace{Ref: ref})
+func (s *Server) ScannerLink(owner entity.Caller, ref string) string {
+	return s.seal(fileLink{Owner: &owner}, &pb.FilePlace{Ref: ref})
 }
 
-func (d *Door) seal(l link, place *pb.FilePlace) string {
-	l.Until = d.now().Add(fileLinkLife).Unix()
+func (s *Server) seal(l fileLink, place *pb.FilePlace) string {
+	l.Until = s.now().Add(fileLinkTTL).Unix()
 	l.Place, _ = (&pb.FilePlace{ConversationId: place.ConversationId, Seq: place.Seq, UserId: place.UserId}).MarshalVT() // It cannot fail,
 	text, _ := json.Marshal(l)                                                                                           // nor can this.
-	return filesPath + place.Ref + "?link=" + base64.RawURLEncoding.EncodeToString(d.linkCipher().Seal(nil, nil, text, []byte(place.Ref)))
+	return filesPath + place.Ref + "?link=" + base64.RawURLEncoding.EncodeToString(s.linkCipher().Seal(nil, nil, text, []byte(place.Ref)))
 }
 
-// linked finds the place of a file: in the address, or in its link.
-func (d *Door) linked(next step) step {
+// withFileLink finds the place of a file: in the address, or in its link.
+func (s *Server) withFileLink(next handlerFunc) handlerFunc {
 	return func(x *exchange) (p *problem) {
 		sealed := x.ctx.QueryArgs().Peek("link")
 		if sealed == nil {
-			if x.place, p = x.placed(); p != nil {
+			if x.place, p = x.filePlace(); p != nil {
 				return p
 			}
 			return next(x)
 		}
-		var l link
-		x.place = &pb.FilePlace{Ref: x.last()}
+		var l fileLink
+		x.place = &pb.FilePlace{Ref: x.lastSegment()}
 		text, err := base64.RawURLEncoding.AppendDecode(nil, sealed)
 		if err == nil {
-			text, err = d.unseal(text, x.place.Ref)
+			text, err = s.unseal(text, x.place.Ref)
 		}
-		if err != nil || json.Unmarshal(text, &l) != nil || x.place.UnmarshalVT(l.Place) != nil || l.Until < d.now().Unix() {
+		if err != nil || json.Unmarshal(text, &l) != nil || x.place.UnmarshalVT(l.Place) != nil || l.Until < s.now().Unix() {
 			return refuse(entity.Unauthorized, "this link has expired; get a new one with Files.Link")
 		}
 		if l.Owner != nil {
 			x.caller = *l.Owner
-			return d.fetch(x)
+			return s.serveDownload(x)
 		}
 		h := &x.ctx.Request.Header
 		x.byLink = true
 		h.Set(fasthttp.HeaderAuthorization, l.Authorization)
-		if h.Del(userField); l.User != "" {
-			h.Set(userField, l.User)
+		if h.Del(userHeader); l.User != "" {
+			h.Set(userHeader, l.User)
 		}
 		return next(x)
 	}

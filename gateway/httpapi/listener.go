@@ -42,19 +42,19 @@ const (
 // runs out of file descriptors.
 type listener struct {
 	net.Listener
-	limits    limits
-	addresses *ratelimit.Addresses
-	crowd     crowd
+	limits      limits
+	addresses   *ratelimit.Addresses
+	connMetrics connMetrics
 
-	mu      sync.Mutex // guards the fields below, and conn.place
-	conns   map[*conn]struct{}
-	quiet   ratelimit.Crowd[*conn] // may be closed to make room
-	backlog backlog
+	mu        sync.Mutex // guards the fields below, and conn.place
+	conns     map[*conn]struct{}
+	evictable ratelimit.EvictionQueue[*conn] // may be closed to make room
+	backlog   backlog
 }
 
-func newListener(ln net.Listener, l limits, c crowd) *listener {
+func newListener(ln net.Listener, l limits, c connMetrics) *listener {
 	return &listener{
-		Listener: ln, limits: l, addresses: ratelimit.NewAddresses(l.perIP), crowd: c, conns: map[*conn]struct{}{},
+		Listener: ln, limits: l, addresses: ratelimit.NewAddresses(l.perIP), connMetrics: c, conns: map[*conn]struct{}{},
 	}
 }
 
@@ -67,10 +67,10 @@ func (l *listener) Accept() (net.Conn, error) {
 			if c := l.admit(raw); c != nil {
 				return c, nil
 			}
-			l.crowd.turnedAway.Inc()
+			l.connMetrics.rejected.Inc()
 			_ = raw.Close() // Nothing was written, so nothing can be lost.
-		case passing(err):
-			l.crowd.turnedAway.Inc()
+		case isTemporary(err):
+			l.connMetrics.rejected.Inc()
 			time.Sleep(acceptPause)
 		default:
 			return nil, err
@@ -78,8 +78,8 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 }
 
-// passing reports whether err is temporary.
-func passing(err error) bool {
+// isTemporary reports whether err is temporary.
+func isTemporary(err error) bool {
 	for _, e := range []error{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM} {
 		if errors.Is(err, e) {
 			return true
@@ -97,38 +97,38 @@ func (l *listener) admit(raw net.Conn) *conn {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.conns) >= l.limits.conns && !l.displace(l.quiet.Next()) {
+	if len(l.conns) >= l.limits.conns && !l.evict(l.evictable.Next()) {
 		return nil
 	}
 	if !l.take(c.prefix) {
 		return nil
 	}
 	l.conns[c] = struct{}{}
-	c.place = l.quiet.Enter(c, c.prefix)
-	l.crowd.open.Inc()
+	c.evictable = l.evictable.Add(c, c.prefix)
+	l.connMetrics.open.Inc()
 	return c
 }
 
 // take counts a connection of an address, if there is room or another connection can be
 // closed for it. The caller holds mu.
 func (l *listener) take(prefix netip.Prefix) bool {
-	return l.addresses.Take(prefix) || l.displace(l.quiet.NextOf(prefix)) && l.addresses.Take(prefix)
+	return l.addresses.Take(prefix) || l.evict(l.evictable.NextOf(prefix)) && l.addresses.Take(prefix)
 }
 
-// displace closes a connection to make room. It returns false if m is nil. The caller
+// evict closes a connection to make room. It returns false if m is nil. The caller
 // holds mu.
-func (l *listener) displace(m *ratelimit.Member[*conn]) bool {
+func (l *listener) evict(m *ratelimit.Entry[*conn]) bool {
 	if m == nil {
 		return false
 	}
-	l.cut(m.Conn)
+	l.evictLocked(m.Conn)
 	return true
 }
 
-// cut does the work of displace. The caller holds mu.
-func (l *listener) cut(c *conn) {
-	l.crowd.displaced.Inc()
-	l.forget(c)
+// evictLocked does the work of displace. The caller holds mu.
+func (l *listener) evictLocked(c *conn) {
+	l.connMetrics.evicted.Inc()
+	l.releaseLocked(c)
 	_ = c.Conn.Close() // The goroutine that serves it notices.
 }
 
@@ -136,50 +136,50 @@ func (l *listener) cut(c *conn) {
 func (l *listener) release(c *conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.forget(c)
+	l.releaseLocked(c)
 }
 
-// forget does the work of release. The caller holds mu.
-func (l *listener) forget(c *conn) {
+// releaseLocked does the work of release. The caller holds mu.
+func (l *listener) releaseLocked(c *conn) {
 	if _, there := l.conns[c]; !there {
 		return
 	}
 	delete(l.conns, c)
 	l.addresses.Release(c.prefix)
-	l.crowd.open.Dec()
-	l.settle(c)
-	c.leave()
+	l.connMetrics.open.Dec()
+	l.clearBacklog(c)
+	c.removeEvictable()
 }
 
-// leave removes a connection from quiet. The caller holds mu.
-func (c *conn) leave() {
-	if c.place != nil {
-		c.listener.quiet.Leave(c.place)
-		c.place = nil
+// removeEvictable removes a connection from quiet. The caller holds mu.
+func (c *conn) removeEvictable() {
+	if c.evictable != nil {
+		c.listener.evictable.Remove(c.evictable)
+		c.evictable = nil
 	}
 }
 
-// work protects the connection from being closed to make room for others, until rest is
+// markBusy protects the connection from being closed to make room for others, until rest is
 // called. Its request is complete.
-func (c *conn) work() {
+func (c *conn) markBusy() {
 	c.listener.mu.Lock()
 	defer c.listener.mu.Unlock()
-	c.listener.settle(c)
-	c.leave()
+	c.listener.clearBacklog(c)
+	c.removeEvictable()
 }
 
-// rest ends the protection that work began.
-func (c *conn) rest() {
+// markIdle ends the protection that work began.
+func (c *conn) markIdle() {
 	l := c.listener
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, there := l.conns[c]; there && c.place == nil {
-		c.place = l.quiet.Enter(c, c.prefix)
+	if _, there := l.conns[c]; there && c.evictable == nil {
+		c.evictable = l.evictable.Add(c, c.prefix)
 	}
 }
 
-// shut closes the listener and all open connections. It returns their number.
-func (l *listener) shut() int {
+// closeAll closes the listener and all open connections. It returns their number.
+func (l *listener) closeAll() int {
 	_ = l.Close() // It is closed already, except in the case that shutdown explains.
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -192,20 +192,20 @@ func (l *listener) shut() int {
 // conn is a connection. Its listener counts it until it is closed.
 type conn struct {
 	net.Conn
-	listener *listener
-	prefix   netip.Prefix             // the address or network for limits.perIP; the zero Prefix: no limit
-	proxied  bool                     // the peer is a trusted proxy
-	intake   intake                   // for the request that is being read
-	place    *ratelimit.Member[*conn] // in listener.quiet; nil while protected by work
-	unread   atomic.Bool              // the peer may be sending data that will not be read
-	debt     debt
-	once     sync.Once
+	listener  *listener
+	prefix    netip.Prefix            // the address or network for limits.perIP; the zero Prefix: no limit
+	proxied   bool                    // the peer is a trusted proxy
+	inspector requestInspector        // for the request that is being read
+	evictable *ratelimit.Entry[*conn] // in listener.quiet; nil while protected by work
+	unread    atomic.Bool             // the peer may be sending data that will not be read
+	backlog   backlogEntry
+	once      sync.Once
 }
 
 // Read also passes the data to intake.
 func (c *conn) Read(b []byte) (n int, err error) {
 	n, err = c.Conn.Read(b)
-	c.intake.take(b[:n])
+	c.inspector.inspect(b[:n])
 	return n, err
 }
 

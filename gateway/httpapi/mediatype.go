@@ -10,19 +10,19 @@ import (
 	"kith/gateway/wire"
 )
 
-// A media is a supported media type.
-type media struct {
+// A mediaType is a supported media type.
+type mediaType struct {
 	name    string // the Content-Type of responses
 	payload wire.Payload
 }
 
 var (
-	jsonMedia  = &media{"application/json", wire.JSONPayload}
-	protoMedia = &media{"application/protobuf", wire.ProtoPayload}
+	jsonMedia  = &mediaType{"application/json", wire.JSONPayload}
+	protoMedia = &mediaType{"application/protobuf", wire.ProtoPayload}
 )
 
 // mediaByName has every Content-Type that requests may use.
-var mediaByName = map[string]*media{
+var mediaByName = map[string]*mediaType{
 	"application/json":       jsonMedia,
 	"application/protobuf":   protoMedia,
 	"application/x-protobuf": protoMedia,
@@ -34,7 +34,7 @@ const mediaNames = "application/json and application/protobuf"
 // negotiate returns the types of the request's body and of the response. A request
 // without a Content-Type must have no body, and is answered in JSON unless Accept says
 // otherwise.
-func negotiate(h *fasthttp.RequestHeader, bodyBytes int) (in, out *media, p *problem) {
+func negotiate(h *fasthttp.RequestHeader, bodyBytes int) (in, out *mediaType, p *problem) {
 	if coding := h.Peek(fasthttp.HeaderContentEncoding); len(coding) > 0 && !bytes.EqualFold(coding, []byte("identity")) {
 		return nil, nil, unsupported(fasthttp.StatusUnsupportedMediaType, "a body must not be compressed")
 	}
@@ -68,11 +68,11 @@ func parseMedia(field string) (name, charset string) {
 
 // accepted returns the type that Accept prefers, or nil if it allows none. If several are
 // equal, the type of the request wins.
-func accepted(accept string, in *media) *media {
+func accepted(accept string, in *mediaType) *mediaType {
 	if strings.TrimSpace(accept) == "" {
 		return in
 	}
-	var best *media
+	var best *mediaType
 	var most float64
 	for item := range strings.SplitSeq(accept, ",") {
 		name, parameters, _ := strings.Cut(item, ";")

@@ -20,14 +20,14 @@ import (
 	"kith/actors/pb"
 )
 
-// watched is a listener that reports when the server has read all bytes of a connection:
+// watchedListener is a listener that reports when the server has read all bytes of a connection:
 // the server reads again, or responds.
-type watched struct {
+type watchedListener struct {
 	net.Listener
 	taken chan struct{}
 }
 
-func (w *watched) Accept() (net.Conn, error) {
+func (w *watchedListener) Accept() (net.Conn, error) {
 	c, err := w.Listener.Accept()
 	if err != nil {
 		return nil, err
@@ -58,8 +58,8 @@ func (c *watchedConn) Write(p []byte) (int, error) {
 
 func (c *watchedConn) tell() { c.once.Do(func() { c.taken <- struct{}{} }) }
 
-// held returns how much memory is in use, without garbage.
-func held() int {
+// memoryInUse returns how much memory is in use, without garbage.
+func memoryInUse() int {
 	runtime.GC()
 	runtime.GC() // The first one does not free the pools.
 	var m runtime.MemStats
@@ -67,9 +67,9 @@ func held() int {
 	return int(m.HeapAlloc + m.StackInuse)
 }
 
-// mostHeld bounds the memory of a connection: the buffer for a header, a goroutine, and
+// maxConnMemory bounds the memory of a connection: the buffer for a header, a goroutine, and
 // the data that it has sent.
-const mostHeld = 32 << 10
+const maxConnMemory = 32 << 10
 
 func TestMemoryOfAConnectionIsBoundedByWhatItSent(t *testing.T) {
 	const conns = 200
@@ -85,28 +85,28 @@ func TestMemoryOfAConnectionIsBoundedByWhatItSent(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			w := prepare(t, nil)
+			fx := prepare(t, nil)
 			ln, err := net.Listen("tcp", "127.0.0.1:0")
 			if err != nil {
 				t.Fatal(err)
 			}
-			w.listen(t, &watched{ln, make(chan struct{}, conns)})
-			sent := strings.Replace(c.sent, "TOKEN", w.token(t, "one", "ann", "phone"), 1)
-			before := held()
+			fx.listen(t, &watchedListener{ln, make(chan struct{}, conns)})
+			sent := strings.Replace(c.sent, "TOKEN", fx.token(t, "one", "ann", "phone"), 1)
+			before := memoryInUse()
 			for range conns {
-				if _, err := io.WriteString(w.dial(t), sent); err != nil {
+				if _, err := io.WriteString(fx.dial(t), sent); err != nil {
 					t.Fatal(err)
 				}
 			}
 			for range conns {
-				<-w.ln.(*watched).taken
+				<-fx.ln.(*watchedListener).taken
 			}
-			each := (held() - before) / conns
-			for deadline := time.Now().Add(2 * time.Second); each > mostHeld && time.Now().Before(deadline); {
-				each = (held() - before) / conns // Buffers are freed a moment after the response was written.
+			each := (memoryInUse() - before) / conns
+			for deadline := time.Now().Add(2 * time.Second); each > maxConnMemory && time.Now().Before(deadline); {
+				each = (memoryInUse() - before) / conns // Buffers are freed a moment after the response was written.
 			}
-			if t.Logf("%d bytes are held for each", each); each > mostHeld {
-				t.Errorf("%d bytes are held for each connection, want at most %d", each, mostHeld)
+			if t.Logf("%d bytes are held for each", each); each > maxConnMemory {
+				t.Errorf("%d bytes are held for each connection, want at most %d", each, maxConnMemory)
 			}
 		})
 	}
@@ -114,16 +114,16 @@ func TestMemoryOfAConnectionIsBoundedByWhatItSent(t *testing.T) {
 
 func TestResponsesThatNobodyReadsHaveOneBoundTogether(t *testing.T) {
 	const conns, each = 40, 8 << 20 // More than the kernel takes.
-	w := start(t, nil)
+	fx := start(t, nil)
 	long := &pb.HistoryResponse{}
 	long.ProtoReflect().SetUnknown(protowire.AppendBytes(protowire.AppendTag(nil, 999, protowire.BytesType), make([]byte, each)))
-	w.node.answers(func(_ *entity.Call, done func(entity.Result)) { go done(entity.Result{Reply: long}) })
-	ask := "POST /v1/Messages.History HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer " + w.token(t, "one", "ann", "phone") +
+	fx.node.answers(func(_ *entity.Call, done func(entity.Result)) { go done(entity.Result{Reply: long}) })
+	ask := "POST /v1/Messages.History HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer " + fx.token(t, "one", "ann", "phone") +
 		"\r\nContent-Type: application/x-protobuf\r\nContent-Length: 2\r\n\r\n\x08\x05"
-	before := held()
+	before := memoryInUse()
 	var last *http.Response
 	for range conns {
-		c := w.dial(t)
+		c := fx.dial(t)
 		_, err := io.WriteString(c, ask)
 		if err == nil {
 			last, err = http.ReadResponse(bufio.NewReader(c), nil)
@@ -132,7 +132,7 @@ func TestResponsesThatNobodyReadsHaveOneBoundTogether(t *testing.T) {
 			t.Fatal(last, err)
 		}
 	}
-	if got := held() - before; got > conns*each/2 {
+	if got := memoryInUse() - before; got > conns*each/2 {
 		t.Errorf("%d MiB are held", got>>20)
 	}
 	if n, err := io.Copy(io.Discard, last.Body); err != nil || n < each {
@@ -141,20 +141,20 @@ func TestResponsesThatNobodyReadsHaveOneBoundTogether(t *testing.T) {
 }
 
 func TestBodiesThatNeverEndHaveOneBoundTogether(t *testing.T) {
-	const conns = 2 * maxBacklog / maxInquiryBytes
-	w := prepare(t, func(c *Config) { c.MaxConnsPerIP = 2 * conns })
-	w.door.routes[methodPath+"Messages.Send"].ai = true // These have the largest bodies.
+	const conns = 2 * maxBacklog / maxAIRequestBytes
+	fx := prepare(t, func(c *Config) { c.MaxConnsPerIP = 2 * conns })
+	fx.server.routes[methodPath+"Messages.Send"].ai = true // These have the largest bodies.
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.listen(t, ln)
+	fx.listen(t, ln)
 	sent := fmt.Sprintf("POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s",
-		w.token(t, "one", "ann", "phone"), maxInquiryBytes, strings.Repeat(" ", maxInquiryBytes-1))
-	first := w.dial(t)
+		fx.token(t, "one", "ann", "phone"), maxAIRequestBytes, strings.Repeat(" ", maxAIRequestBytes-1))
+	first := fx.dial(t)
 	_, _ = io.WriteString(first, sent) // It may be cut off at any time.
 	for range conns {
-		_, _ = io.WriteString(w.dial(t), sent)
+		_, _ = io.WriteString(fx.dial(t), sent)
 	}
 	if answer, err := io.ReadAll(first); len(answer) > 0 || errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("the oldest has waited for its time to end: %.30q, %v", answer, err)
@@ -162,9 +162,9 @@ func TestBodiesThatNeverEndHaveOneBoundTogether(t *testing.T) {
 }
 
 func TestABodyWithoutATokenIsSmall(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	for _, announced := range []int64{20_000, -1} {
-		r := w.request(t, "SignIn.Finish", strings.Repeat("x", 20_000))
+		r := fx.request(t, "SignIn.Finish", strings.Repeat("x", 20_000))
 		r.ContentLength = announced
 		resp, body := do(t, r)
 		wantProblem(t, resp, body, http.StatusRequestEntityTooLarge, "too_large")
@@ -172,8 +172,8 @@ func TestABodyWithoutATokenIsSmall(t *testing.T) {
 }
 
 func TestABodyTakesNoMoreMemoryThanItsLimit(t *testing.T) {
-	w, size := prepare(t, nil), make(chan int, 1)
-	w.door.routes[methodPath+"Messages.Send"].serve = w.door.received(func(x *exchange) *problem {
+	fx, size := prepare(t, nil), make(chan int, 1)
+	fx.server.routes[methodPath+"Messages.Send"].serve = fx.server.withBody(func(x *exchange) *problem {
 		size <- cap(x.body)
 		return nil
 	})
@@ -181,8 +181,8 @@ func TestABodyTakesNoMoreMemoryThanItsLimit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.listen(t, ln)
-	r := w.request(t, "Messages.Send", strings.Repeat("x", 65_500))
+	fx.listen(t, ln)
+	r := fx.request(t, "Messages.Send", strings.Repeat("x", 65_500))
 	r.ContentLength = -1 // The server has to expect more.
 	do(t, r)
 	if got := <-size; got > 65<<10 {

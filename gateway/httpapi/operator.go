@@ -24,12 +24,12 @@ import (
 // clients cannot keep the operator out.
 const operatorConns = 16
 
-// socketField is the header field that tells a program on this machine the path of the
+// socketHeader is the header field that tells a program on this machine the path of the
 // operator's socket. The path is not a secret: the kernel decides who may open it.
-const socketField = "Kith-Socket"
+const socketHeader = "Kith-Socket"
 
-// portField is the header field with the address at which a command was told the path of the socket.
-const portField = "Kith-Port"
+// portHeader is the header field with the address at which a command was told the path of the socket.
+const portHeader = "Kith-Port"
 
 // maxSocketPath is the maximum length of a socket's path that every kernel supports, in
 // bytes.
@@ -142,9 +142,9 @@ func (s operatorSocket) Close() error {
 	return os.Remove(s.path)
 }
 
-// misled reports whether a command was sent to this server's socket by a port that is not this server's.
-func (i *Internal) misled(ctx *fasthttp.RequestCtx) bool {
-	via, mine := string(ctx.Request.Header.Peek(portField)), i.port.Load()
+// wrongPort reports whether a command was sent to this server's socket by a port that is not this server's.
+func (i *InternalServer) wrongPort(ctx *fasthttp.RequestCtx) bool {
+	via, mine := string(ctx.Request.Header.Peek(portHeader)), i.port.Load()
 	if via == "" {
 		return false
 	}
@@ -156,27 +156,27 @@ func (i *Internal) misled(ctx *fasthttp.RequestCtx) bool {
 // operatorOnly refuses requests that have to come through the operator's socket.
 // Everybody may read the health and the version, and clients with the token may read the
 // metrics.
-func (i *Internal) operatorOnly(ctx *fasthttp.RequestCtx, path string) *problem {
+func (i *InternalServer) operatorOnly(ctx *fasthttp.RequestCtx, path string) *problem {
 	var p *problem
 	switch path {
 	case "/healthz", "/readyz", "/version":
 		return nil
 	case "/metrics":
-		if i.scrapes(ctx) {
+		if i.hasMetricsToken(ctx) {
 			return nil
 		}
 		p = refuse(entity.Unauthorized, "metrics are only available at the operator's socket %s, or with the token in operator.metrics_token_file", i.deps.Socket)
 	default:
 		p = refuse(entity.Denied, "this page is only available at the operator's socket: curl --unix-socket %s http://localhost%s", i.deps.Socket, path)
 	}
-	ctx.Response.Header.Set(socketField, i.deps.Socket)
+	ctx.Response.Header.Set(socketHeader, i.deps.Socket)
 	return p
 }
 
-// scrapes reports whether a request has the token for metrics. It reads the file each
+// hasMetricsToken reports whether a request has the token for metrics. It reads the file each
 // time, so that a new token is valid at once. Metrics are usually read four times a
 // minute.
-func (i *Internal) scrapes(ctx *fasthttp.RequestCtx) bool {
+func (i *InternalServer) hasMetricsToken(ctx *fasthttp.RequestCtx) bool {
 	field := string(ctx.Request.Header.Peek(fasthttp.HeaderAuthorization))
 	if i.deps.MetricsTokenFile == "" || len(field) < len(scheme) || !strings.EqualFold(field[:len(scheme)], scheme) {
 		return false
@@ -189,10 +189,10 @@ func (i *Internal) scrapes(ctx *fasthttp.RequestCtx) bool {
 	return subtle.ConstantTimeCompare(token, []byte(strings.TrimSpace(field[len(scheme):]))) == 1
 }
 
-// foreign refuses requests that a page of another website made a browser send. Such a
+// refuseCrossSite refuses requests that a page of another website made a browser send. Such a
 // request has the other origin in its header. Or the website has pointed its own domain
 // to this machine (DNS rebinding); then the field Host has that domain.
-func (i *Internal) foreign(ctx *fasthttp.RequestCtx) *problem {
+func (i *InternalServer) refuseCrossSite(ctx *fasthttp.RequestCtx) *problem {
 	h := &ctx.Request.Header
 	host := string(ctx.Host())
 	origin, site := string(h.Peek(fasthttp.HeaderOrigin)), string(h.Peek("Sec-Fetch-Site"))

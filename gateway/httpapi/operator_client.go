@@ -11,12 +11,12 @@ import (
 	"syscall"
 )
 
-// Operator returns an HTTP client for the internal listener of a server on this machine. Every account can
+// OperatorClient returns an HTTP client for the internal listener of a server on this machine. Every account can
 // listen at its port while the server is down, so the port is only asked for the path of the operator's
 // socket. Requests go there, if the kernel says that root, the caller or the owner of dataDir listens,
 // and the server there confirms that the port is its own. So only root needs to know the data folder, which
 // may otherwise be empty.
-func Operator(dataDir string) *http.Client {
+func OperatorClient(dataDir string) *http.Client {
 	return &http.Client{Transport: operatorTransport{dataDir}}
 }
 
@@ -32,7 +32,7 @@ func (t operatorTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		DialContext:       func(ctx context.Context, _, address string) (net.Conn, error) { return t.dial(ctx, address) },
 	}
 	r = r.Clone(r.Context())
-	r.Header.Set(portField, r.URL.Host)
+	r.Header.Set(portHeader, r.URL.Host)
 	return bySocket.RoundTrip(r)
 }
 
@@ -67,14 +67,14 @@ func socketAt(ctx context.Context, address string) (string, error) {
 		return "", err
 	}
 	_ = resp.Body.Close() // Only the header matters.
-	if socket := resp.Header.Get(socketField); socket != "" {
+	if socket := resp.Header.Get(socketHeader); socket != "" {
 		return socket, nil
 	}
 	return "", fmt.Errorf("what listens at %s is not the internal listener of a server", address)
 }
 
-// Listens returns an error if no server listens at an operator's socket.
-func Listens(socket string) error {
+// CheckSocket returns an error if no server listens at an operator's socket.
+func CheckSocket(socket string) error {
 	c, err := dialOperator(socket)
 	if err != nil {
 		return err

@@ -25,16 +25,16 @@ func TestWhoeverListensAtThePortLearnsNothingAndIsNotBelieved(t *testing.T) {
 			if r.ContentLength != 0 || strings.Contains(r.URL.Path, "backup") {
 				t.Errorf("the port has got %s with %d bytes", r.URL, r.ContentLength)
 			}
-			w.Header().Set(socketField, socket)
+			w.Header().Set(socketHeader, socket)
 		}))
 		defer port.Close()
-		if resp, err := Operator("").Do(internalRequest(t, "POST", port.URL+"/admin/backup")); err == nil {
+		if resp, err := OperatorClient("").Do(internalRequest(t, "POST", port.URL+"/admin/backup")); err == nil {
 			t.Errorf("with the socket %q the answer is %s, want an error", socket, resp.Status)
 		}
 		if socket == "" {
 			continue
 		}
-		if resp, body := doBy(t, Operator(filepath.Dir(socket)), internalRequest(t, "POST", port.URL+"/admin/backup")); resp.StatusCode != 200 {
+		if resp, body := doBy(t, OperatorClient(filepath.Dir(socket)), internalRequest(t, "POST", port.URL+"/admin/backup")); resp.StatusCode != 200 {
 			t.Errorf("the owner of the data folder answers %s %s, want 200", resp.Status, body)
 		}
 	}
@@ -72,10 +72,10 @@ func TestAPortCannotSendCommandsToAnotherServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	port := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set(socketField, socket) }))
+	port := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set(socketHeader, socket) }))
 	defer port.Close()
 	for url, want := range map[string]int{server: http.StatusOK, port.URL: http.StatusForbidden} {
-		if resp, body := doBy(t, Operator(""), internalRequest(t, "POST", url+"/admin/backup")); resp.StatusCode != want {
+		if resp, body := doBy(t, OperatorClient(""), internalRequest(t, "POST", url+"/admin/backup")); resp.StatusCode != want {
 			t.Errorf("%s: %s %s, want %d", url, resp.Status, body, want)
 		}
 	}

@@ -66,7 +66,7 @@ func TestOperatorPagesNeedTheSocketOrAToken(t *testing.T) {
 				t.Errorf("%s requests %s: status %d, want may = %v: %.200s", c.who, p.path, resp.StatusCode, c.may, body)
 			}
 		}
-		if resp, body := doBy(t, Operator(""), internalRequest(t, p.verb, url+p.path)); resp.StatusCode != 200 {
+		if resp, body := doBy(t, OperatorClient(""), internalRequest(t, p.verb, url+p.path)); resp.StatusCode != 200 {
 			t.Errorf("the operator requests %s: status %d: %.200s", p.path, resp.StatusCode, body)
 		}
 	}
@@ -91,13 +91,13 @@ func TestWebPagesAreRefused(t *testing.T) {
 			{"a program that uses an IP address", "Host: [::1]:8002", true},
 			{"a program that uses a configured name", "Host: kith:8002", true},
 		} {
-			resp, body := doBy(t, Operator(""), internalRequest(t, p.verb, url+p.path, c.header))
+			resp, body := doBy(t, OperatorClient(""), internalRequest(t, p.verb, url+p.path, c.header))
 			if got := resp.StatusCode == 200; got != c.may || !got && resp.StatusCode != 403 {
 				t.Errorf("%s requests %s: status %d, want may = %v: %.200s", c.name, p.path, resp.StatusCode, c.may, body)
 			}
 		}
 	}
-	resp, _ := doBy(t, Operator(""), internalRequest(t, "POST", url+"/admin/backup", "Content-Type: text/plain"))
+	resp, _ := doBy(t, OperatorClient(""), internalRequest(t, "POST", url+"/admin/backup", "Content-Type: text/plain"))
 	if resp.StatusCode != 415 {
 		t.Errorf("a form: status %d, want 415", resp.StatusCode)
 	}

@@ -2,11 +2,11 @@ package httpapi
 
 import "github.com/valyala/fasthttp"
 
-// An intake inspects the bytes of one request as they arrive. It finds two things that
+// An requestInspector inspects the bytes of one request as they arrive. It finds two things that
 // fasthttp does not report. First, a first line that ends with only a line feed. Second,
 // data after the request: fasthttp reads ahead, and might take this data for another
 // request, which a proxy in front has never seen.
-type intake struct {
+type requestInspector struct {
 	bytes int // all received bytes
 	line  int // bytes of the first line and of the empty lines before it
 	last  byte
@@ -15,8 +15,8 @@ type intake struct {
 	bare  bool // a line feed had no carriage return before it
 }
 
-// take inspects received bytes.
-func (i *intake) take(b []byte) {
+// inspect inspects received bytes.
+func (i *requestInspector) inspect(b []byte) {
 	i.bytes += len(b)
 	for _, c := range b {
 		if i.ended {
@@ -37,31 +37,31 @@ func (i *intake) take(b []byte) {
 
 // alone reports whether nothing was received after the request, and all of the request
 // was read. For a chunked request this is unknown, so the result is false.
-func (i *intake) alone(r *fasthttp.Request) bool {
+func (i *requestInspector) alone(r *fasthttp.Request) bool {
 	body := r.Header.ContentLength() // Negative: chunked, or no body.
 	switch {
-	case body == inChunks, body > 0 && r.IsBodyStream():
+	case body == chunkedLength, body > 0 && r.IsBodyStream():
 		return false
 	}
 	return i.bytes == i.line+len(r.Header.RawHeaders())+max(0, body)
 }
 
-// inChunks is fasthttp's content length for a body with a Transfer-Encoding.
-const inChunks = -1
+// chunkedLength is fasthttp's content length for a body with a Transfer-Encoding.
+const chunkedLength = -1
 
-// oneByOne handles only one request at a time. If anything else was received, or is still
+// withoutPipelining handles only one request at a time. If anything else was received, or is still
 // to come, it closes the connection after the response. So a request that was smuggled in
 // behind another one is never read. Browsers and proxies wait for a response before they
 // send the next request; other clients have to send it again.
-func oneByOne(next fasthttp.RequestHandler) fasthttp.RequestHandler {
+func withoutPipelining(next fasthttp.RequestHandler) fasthttp.RequestHandler {
 	return func(ctx *fasthttp.RequestCtx) {
 		next(ctx)
 		c := ctx.Conn().(*conn)
-		if !c.intake.alone(&ctx.Request) {
+		if !c.inspector.alone(&ctx.Request) {
 			hangUp(ctx)
 		}
-		c.intake = intake{}
-		c.oweResponse(ctx)
-		c.rest()
+		c.inspector = requestInspector{}
+		c.trackResponse(ctx)
+		c.markIdle()
 	}
 }

@@ -8,18 +8,18 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// attributed counts a request from a trusted proxy for the address of its client. The
+// withClientLimit counts a request from a trusted proxy for the address of its client. The
 // proxy's connections cannot be counted that way, because they are used for many clients.
-func (d *Door) attributed(next step) step {
+func (s *Server) withClientLimit(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		c := x.ctx.Conn().(*conn)
 		if !c.proxied {
 			return next(x)
 		}
-		address := ratelimit.AddressOf(d.client(x))
+		address := ratelimit.AddressOf(s.client(x))
 		if !c.listener.addresses.Take(address) {
-			p := refuse(entity.Exhausted, "there are too many simultaneous requests from this address; at most %d are allowed", d.cfg.MaxConnsPerIP)
-			p.Limit = d.cfg.MaxConnsPerIP
+			p := refuse(entity.Exhausted, "there are too many simultaneous requests from this address; at most %d are allowed", s.cfg.MaxConnsPerIP)
+			p.Limit = s.cfg.MaxConnsPerIP
 			return p
 		}
 		defer c.listener.addresses.Release(address)
@@ -28,9 +28,9 @@ func (d *Door) attributed(next step) step {
 }
 
 // client returns the address of the client, or the zero Addr if a proxy does not say it.
-func (d *Door) client(x *exchange) netip.Addr {
+func (s *Server) client(x *exchange) netip.Addr {
 	if c := x.ctx.Conn().(*conn); !c.proxied {
 		return ratelimit.PeerOf(c.RemoteAddr())
 	}
-	return d.cfg.Proxies.Client(string(bytes.Join(x.ctx.Request.Header.PeekAll("X-Forwarded-For"), []byte{','})))
+	return s.cfg.Proxies.Client(string(bytes.Join(x.ctx.Request.Header.PeekAll("X-Forwarded-For"), []byte{','})))
 }

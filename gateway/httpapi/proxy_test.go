@@ -14,10 +14,10 @@ import (
 )
 
 // passOn sends one of ann's requests on a new connection, as a proxy does for a client.
-func (w *world) passOn(t *testing.T, client string) net.Conn {
+func (fx *fixture) passOn(t *testing.T, client string) net.Conn {
 	t.Helper()
-	c := w.dial(t)
-	r := w.request(t, "Messages.Send", hello)
+	c := fx.dial(t)
+	r := fx.request(t, "Messages.Send", hello)
 	r.Header["X-Forwarded-For"] = []string{"198.51.100.7", client + ", 127.0.0.1"}
 	if err := r.Write(c); err != nil {
 		t.Logf("write: %v", err) // It was refused already.
@@ -45,16 +45,16 @@ func trust(t *testing.T, network string) func(*Config) {
 }
 
 func TestATrustedProxyTellsTheClientOfARequest(t *testing.T) {
-	w := start(t, trust(t, "127.0.0.1"))
-	asked := w.held()
+	fx := start(t, trust(t, "127.0.0.1"))
+	asked := fx.blockCalls()
 	var open []net.Conn
 	var done []func(entity.Result)
 	for _, client := range []string{"203.0.113.1", "203.0.113.1", "203.0.113.2", "2001:db8::1", "2001:db8::2"} {
-		open = append(open, w.passOn(t, client))
+		open = append(open, fx.passOn(t, client))
 		done = append(done, <-asked)
 	}
 	for _, client := range []string{"203.0.113.1", "2001:db8::3"} {
-		if got := status(w.passOn(t, client)); got != http.StatusTooManyRequests {
+		if got := status(fx.passOn(t, client)); got != http.StatusTooManyRequests {
 			t.Errorf("the third request of %s is answered with %d, want 429", client, got)
 		}
 	}
@@ -67,20 +67,20 @@ func TestATrustedProxyTellsTheClientOfARequest(t *testing.T) {
 		}
 	}
 	go func() { (<-asked)(entity.Result{Reply: &pb.SendResponse{Seq: 1}}) }()
-	if got := status(w.passOn(t, "203.0.113.1")); got != http.StatusOK {
+	if got := status(fx.passOn(t, "203.0.113.1")); got != http.StatusOK {
 		t.Errorf("a request after those that were answered: status = %d, want 200", got)
 	}
 }
 
 func TestOnlyTrustedProxiesTellTheClientOfARequest(t *testing.T) {
-	w := start(t, trust(t, "192.0.2.0/24"))
-	asked := w.held()
+	fx := start(t, trust(t, "192.0.2.0/24"))
+	asked := fx.blockCalls()
 	var done []func(entity.Result)
 	for i := range 2 {
-		w.passOn(t, fmt.Sprint("203.0.113.", i))
+		fx.passOn(t, fmt.Sprint("203.0.113.", i))
 		done = append(done, <-asked)
 	}
-	if got := status(w.passOn(t, "203.0.113.9")); got != 0 {
+	if got := status(fx.passOn(t, "203.0.113.9")); got != 0 {
 		t.Errorf("the third connection is answered with %d, want no answer: its address for the client is not trusted", got)
 	}
 	for _, answer := range done {

@@ -33,51 +33,51 @@ type Site struct {
 func (s Site) origin() string { return strings.TrimRight(s.URL, "/") }
 
 const (
-	// showcasePolicy lets such a page have its stylesheet and its pictures, and nothing else.
-	showcasePolicy = "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+	// publicPagePolicy lets such a page have its stylesheet and its pictures, and nothing else.
+	publicPagePolicy = "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 	// robots keeps crawlers away from all but these pages.
 	robots = "User-agent: *\nAllow: " + publicpages.Prefix + "\nAllow: " + publicpages.SitemapPath + "\nAllow: /docs\nAllow: /art/\nDisallow: /\nCrawl-delay: 2\n"
 	// maxSites bounds the tenants that are asked for one page. Further ones need host names of their own.
 	maxSites = 16
-	// maxShownBytes bounds a picture on the web. A thumbnail has at most 6.6 MB, if it is transparent noise.
-	maxShownBytes = 7 << 20
+	// maxPublicImageBytes bounds a picture on the web. A thumbnail has at most 6.6 MB, if it is transparent noise.
+	maxPublicImageBytes = 7 << 20
 )
 
 // The rates of one address. An album has 60 pictures on a page.
 var (
-	pageRate    = ratelimit.Rate{Each: time.Second, Burst: 30}
-	pictureRate = ratelimit.Rate{Each: 50 * time.Millisecond, Burst: 300}
+	pageRate  = ratelimit.Rate{Each: time.Second, Burst: 30}
+	imageRate = ratelimit.Rate{Each: 50 * time.Millisecond, Burst: 300}
 )
 
-// A passer is an address that asks for pages or for pictures.
-type passer struct {
+// A visitorKey is an address that asks for pages or for pictures.
+type visitorKey struct {
 	address netip.Prefix
-	picture bool
+	image   bool
 }
 
-// addShowcase adds the routes of these pages. client says whether the web client is served, too.
-func (d *Door) addShowcase(sites func() []Site, client bool) {
-	passers := ratelimit.NewBuckets[passer]()
+// addPublicPages adds the routes of these pages. client says whether the web client is served, too.
+func (s *Server) addPublicPages(sites func() []Site, client bool) {
+	passers := ratelimit.NewBuckets[visitorKey]()
 	serve := func(x *exchange) *problem {
-		place, ok := placeOnWeb(string(x.ctx.URI().PathOriginal()))
-		who, rate := passer{ratelimit.SiteOf(d.client(x)), place.Ref != ""}, pageRate
-		if who.picture {
-			rate = pictureRate
+		place, ok := parsePublicPath(string(x.ctx.URI().PathOriginal()))
+		who, rate := visitorKey{ratelimit.SiteOf(s.client(x)), place.Ref != ""}, pageRate
+		if who.image {
+			rate = imageRate
 		}
-		if wait := passers.Take(who, rate, d.now()); wait > 0 {
-			return later(wait, "there are too many requests from this address")
+		if wait := passers.Take(who, rate, s.now()); wait > 0 {
+			return tooManyRequests(wait, "there are too many requests from this address")
 		}
 		if !ok {
-			return x.missing()
+			return x.pageNotFound()
 		}
-		return d.showFrom(x, sitesAt(sites(), x.host()), place, client)
+		return s.servePublic(x, sitesAt(sites(), x.host()), place, client)
 	}
-	d.showcase = d.addRoute(publicpages.Prefix, "showcase", serve, fasthttp.MethodGet, fasthttp.MethodHead)
-	d.addRoute(publicpages.SitemapPath, "showcase", serve, fasthttp.MethodGet, fasthttp.MethodHead)
-	style := newPageFile(publicpages.StylePath, publicpages.Style)
-	style.cache = forever
-	d.addRoute(publicpages.StylePath, "page", style.serve, fasthttp.MethodGet, fasthttp.MethodHead)
-	d.addRoute("/robots.txt", "page", func(x *exchange) *problem {
+	s.publicPages = s.addRoute(publicpages.Prefix, "showcase", serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	s.addRoute(publicpages.SitemapPath, "showcase", serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	style := newStaticFile(publicpages.StylePath, publicpages.Style)
+	style.cache = cacheForever
+	s.addRoute(publicpages.StylePath, "page", style.serve, fasthttp.MethodGet, fasthttp.MethodHead)
+	s.addRoute("/robots.txt", "page", func(x *exchange) *problem {
 		x.ctx.SetContentType("text/plain; charset=utf-8")
 		x.ctx.SetBodyString(robots)
 		if there := sitesAt(sites(), x.host()); len(there) > 0 {
@@ -87,8 +87,8 @@ func (d *Door) addShowcase(sites func() []Site, client bool) {
 	}, fasthttp.MethodGet, fasthttp.MethodHead)
 }
 
-// placeOnWeb reads a path. Each page has only one. The list of tribes and the sitemap have an empty place.
-func placeOnWeb(path string) (place *pb.FilePlace, ok bool) {
+// parsePublicPath reads a path. Each page has only one. The list of tribes and the sitemap have an empty place.
+func parsePublicPath(path string) (place *pb.FilePlace, ok bool) {
 	if place = (&pb.FilePlace{}); path == publicpages.Prefix || path == publicpages.SitemapPath {
 		return place, true
 	}
@@ -119,33 +119,33 @@ func sitesAt(all []Site, host string) []Site {
 	return there[:min(len(there), maxSites)]
 }
 
-// showFrom responds with a page or a picture of the first tenant that has it.
-func (d *Door) showFrom(x *exchange, sites []Site, place *pb.FilePlace, client bool) *problem {
-	from := ratelimit.SiteOf(d.client(x)).Addr() // One customer has many addresses, and must not get a share of the transfers for each.
+// servePublic responds with a page or a picture of the first tenant that has it.
+func (s *Server) servePublic(x *exchange, sites []Site, place *pb.FilePlace, client bool) *problem {
+	from := ratelimit.SiteOf(s.client(x)).Addr() // One customer has many addresses, and must not get a share of the transfers for each.
 	for _, site := range sites {
 		var p *problem
-		if x.caller, x.place = ratelimit.Stranger(site.Tenant, from), place; place.Ref != "" {
-			p = d.showPicture(x)
+		if x.caller, x.place = ratelimit.AnonymousCaller(site.Tenant, from), place; place.Ref != "" {
+			p = s.servePublicImage(x)
 		} else {
-			p = d.showPage(x, &publicpages.Visit{Origin: site.origin(), Client: client})
+			p = s.servePublicPage(x, &publicpages.Visit{Origin: site.origin(), Client: client})
 		}
 		if p == nil || p.Status == fasthttp.StatusTooManyRequests || p.Status >= fasthttp.StatusInternalServerError {
 			return p
 		}
 	}
-	return x.missing()
+	return x.pageNotFound()
 }
 
-func (d *Door) showPage(x *exchange, visit *publicpages.Visit) *problem {
+func (s *Server) servePublicPage(x *exchange, visit *publicpages.Visit) *problem {
 	var failed *problem
 	visit.Tribe, visit.Seq, visit.After, visit.Language = x.place.ConversationId, x.place.Seq, string(x.ctx.QueryArgs().Peek("after")), x.language()
 	visit.Ask = func(req proto.Message) (reply proto.Message, refused *entity.Error) {
-		c, refused := d.registry.NewInternalCall(x.caller, req)
+		c, refused := s.registry.NewInternalCall(x.caller, req)
 		if refused != nil {
 			failed = refusal(refused)
 			return nil, refused
 		}
-		if reply, failed = d.await(c, 0); failed == nil {
+		if reply, failed = s.await(c, 0); failed == nil {
 			return reply, nil
 		}
 		if failed.Status == fasthttp.StatusNotFound {
@@ -163,7 +163,7 @@ func (d *Door) showPage(x *exchange, visit *publicpages.Visit) *problem {
 	}
 	x.html()
 	if x.ctx.SetContentType(kind); !x.unchanged(fmt.Sprintf(`W/"%.8x"`, sha256.Sum256(body))) {
-		if accepts(x.field(fasthttp.HeaderAcceptEncoding), "gzip") {
+		if accepts(x.header(fasthttp.HeaderAcceptEncoding), "gzip") {
 			x.ctx.Response.Header.Set(fasthttp.HeaderContentEncoding, "gzip")
 			body = fasthttp.AppendGzipBytesLevel(nil, body, fasthttp.CompressBestSpeed)
 		}
@@ -172,33 +172,33 @@ func (d *Door) showPage(x *exchange, visit *publicpages.Visit) *problem {
 	return nil
 }
 
-// showPicture responds with a thumbnail. A picture that has none stands in for it, unless it is larger than any thumbnail.
+// servePublicImage responds with a thumbnail. A picture that has none stands in for it, unless it is larger than any thumbnail.
 // Films and documents are for people with an account.
-func (d *Door) showPicture(x *exchange) *problem {
+func (s *Server) servePublicImage(x *exchange) *problem {
 	size, ok := map[string]files.Size{"": files.Medium, "small": files.Small}[string(x.ctx.QueryArgs().Peek("size"))]
-	if !ok || d.depot == nil {
+	if !ok || s.files == nil {
 		return refuse(entity.NotFound, "there is no such picture")
 	}
-	f, err := d.depot.Find(x.caller, x.place, size)
+	f, err := s.files.Find(x.caller, x.place, size)
 	switch {
 	case err != nil:
 		return fileRefusal(err)
-	case f.Kind != pb.FileFacts_PICTURE || f.Bytes > maxShownBytes:
+	case f.Kind != pb.FileFacts_PICTURE || f.Bytes > maxPublicImageBytes:
 		return refuse(entity.NotFound, "there is no such picture")
-	case x.unchanged(x.tagOf(size)):
+	case x.unchanged(x.fileETag(size)):
 		return nil
 	}
-	return d.send(x, f, size)
+	return s.sendFile(x, f, size)
 }
 
 // unchanged reports whether the browser has the response already. It has to ask each time, because a post may get fewer readers.
 func (x *exchange) unchanged(tag string) bool {
 	x.ctx.Response.Header.Set(fasthttp.HeaderCacheControl, "no-cache")
-	return x.has(tag)
+	return x.matchETag(tag)
 }
 
-// missing is the response for all that is not on the web. It does not depend on the reason.
-func (x *exchange) missing() *problem {
+// pageNotFound is the response for all that is not on the web. It does not depend on the reason.
+func (x *exchange) pageNotFound() *problem {
 	x.html()
 	x.ctx.SetStatusCode(fasthttp.StatusNotFound)
 	x.ctx.SetBody(publicpages.Missing(x.language()))
@@ -208,7 +208,7 @@ func (x *exchange) missing() *problem {
 func (x *exchange) html() {
 	h := &x.ctx.Response.Header
 	h.SetContentType(pageTypes[".html"])
-	h.Set(fasthttp.HeaderContentSecurityPolicy, showcasePolicy)
+	h.Set(fasthttp.HeaderContentSecurityPolicy, publicPagePolicy)
 	h.Set(fasthttp.HeaderReferrerPolicy, "no-referrer")
 	h.Add(fasthttp.HeaderVary, "Accept-Encoding, Accept-Language")
 }
@@ -216,7 +216,7 @@ func (x *exchange) html() {
 // language returns the one that Accept-Language prefers.
 func (x *exchange) language() *publicpages.Language {
 	best, most := publicpages.Languages[0], 0.0
-	for item := range strings.SplitSeq(x.field(fasthttp.HeaderAcceptLanguage), ",") {
+	for item := range strings.SplitSeq(x.header(fasthttp.HeaderAcceptLanguage), ",") {
 		name, parameters, _ := strings.Cut(item, ";")
 		code, _, _ := strings.Cut(strings.TrimSpace(name), "-")
 		for _, l := range publicpages.Languages {

@@ -13,32 +13,32 @@ import (
 )
 
 func TestTheRequestLimit(t *testing.T) {
-	w := start(t, nil)
-	w.mu.Lock()
-	ratelimit.RequestsPerMinute.Set(&w.policy, 30)
-	ratelimit.RequestBurst.Set(&w.policy, 1)
-	w.mu.Unlock()
-	if resp, body := do(t, w.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
+	fx := start(t, nil)
+	fx.mu.Lock()
+	ratelimit.RequestsPerMinute.Set(&fx.policy, 30)
+	ratelimit.RequestBurst.Set(&fx.policy, 1)
+	fx.mu.Unlock()
+	if resp, body := do(t, fx.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
 		t.Fatalf("status = %d, want 200: %s", resp.StatusCode, body)
 	}
-	resp, body := do(t, w.request(t, "Messages.Send", hello))
+	resp, body := do(t, fx.request(t, "Messages.Send", hello))
 	p := wantProblem(t, resp, body, http.StatusTooManyRequests, "exhausted")
 	if p.Limit != 30 || resp.Header.Get("Retry-After") != "2" {
 		t.Errorf("limit = %d, Retry-After %q, want 30 and 2", p.Limit, resp.Header.Get("Retry-After"))
 	}
-	w.mu.Lock()
-	w.clock = w.clock.Add(2 * time.Second)
-	w.mu.Unlock()
-	if resp, body := do(t, w.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
+	fx.mu.Lock()
+	fx.clock = fx.clock.Add(2 * time.Second)
+	fx.mu.Unlock()
+	if resp, body := do(t, fx.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
 		t.Errorf("status = %d after the wait, want 200: %s", resp.StatusCode, body)
 	}
 }
 
 func TestUsernamesCannotBeTriedQuickly(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	tries := func(method, body string, times int) (heard int) {
 		for range times {
-			if resp, _ := do(t, w.request(t, method, body)); resp.StatusCode != http.StatusTooManyRequests {
+			if resp, _ := do(t, fx.request(t, method, body)); resp.StatusCode != http.StatusTooManyRequests {
 				heard++
 			}
 		}
@@ -50,9 +50,9 @@ func TestUsernamesCannotBeTriedQuickly(t *testing.T) {
 	if n := tries("Search.Names", `{"words":"ann lee"}`, 1) + tries("Search.Names", `{"words":"аня"}`, 1) + tries("Search.Names", `{"words":"ann","cursor":"1.1"}`, 1); n != 3 {
 		t.Errorf("%d of 3 searches that try no username were heard", n)
 	}
-	w.mu.Lock()
-	w.clock = w.clock.Add(10 * time.Second)
-	w.mu.Unlock()
+	fx.mu.Lock()
+	fx.clock = fx.clock.Add(10 * time.Second)
+	fx.mu.Unlock()
 	if n := tries("Profiles.Find", `{"username":"someone"}`, 10); n != 5 {
 		t.Errorf("%d tries were heard after ten seconds, want 5", n)
 	}
@@ -78,19 +78,19 @@ var full = map[string]func(*Config){
 func TestAQuietConnectionMakesRoom(t *testing.T) {
 	for name, change := range full {
 		t.Run(name, func(t *testing.T) {
-			w := start(t, change)
-			first, second := w.dial(t), w.dial(t)
+			fx := start(t, change)
+			first, second := fx.dial(t), fx.dial(t)
 			get(t, first, "")
 			get(t, second, "")
-			get(t, w.dial(t), "")
+			get(t, fx.dial(t), "")
 			if _, err := io.ReadAll(first); err != nil {
 				t.Logf("the first was reset: %v", err) // This is an end of the connection, too.
 			}
 			get(t, second, "")
-			if got := w.counted(t, "kith_http_displaced_total", ""); got != 1 {
+			if got := fx.counted(t, "kith_http_displaced_total", ""); got != 1 {
 				t.Errorf("kith_http_displaced_total = %v, want 1", got)
 			}
-			if got := w.counted(t, "kith_http_connections", ""); got != 2 {
+			if got := fx.counted(t, "kith_http_connections", ""); got != 2 {
 				t.Errorf("kith_http_connections = %v, want 2", got)
 			}
 		})
@@ -100,14 +100,14 @@ func TestAQuietConnectionMakesRoom(t *testing.T) {
 func TestARequestUnderWayKeepsItsPlace(t *testing.T) {
 	for name, change := range full {
 		t.Run(name, func(t *testing.T) {
-			w := start(t, change)
-			asked := w.held()
-			first, second := send(w.request(t, "Messages.Send", hello)), send(w.request(t, "Messages.Send", hello))
+			fx := start(t, change)
+			asked := fx.blockCalls()
+			first, second := send(fx.request(t, "Messages.Send", hello)), send(fx.request(t, "Messages.Send", hello))
 			done := []func(entity.Result){<-asked, <-asked}
-			if _, err := io.ReadAll(w.dial(t)); err != nil {
+			if _, err := io.ReadAll(fx.dial(t)); err != nil {
 				t.Logf("the third was reset: %v", err) // This is an end of the connection, too.
 			}
-			if got := w.counted(t, "kith_http_turned_away_total", ""); got != 1 {
+			if got := fx.counted(t, "kith_http_turned_away_total", ""); got != 1 {
 				t.Errorf("kith_http_turned_away_total = %v, want 1", got)
 			}
 			for _, answered := range done {
@@ -118,33 +118,33 @@ func TestARequestUnderWayKeepsItsPlace(t *testing.T) {
 					t.Errorf("the answer is %+v, want 200", resp)
 				}
 			}
-			get(t, w.dial(t), "") // There is room again.
+			get(t, fx.dial(t), "") // There is room again.
 		})
 	}
 }
 
 func TestAnUnfinishedBodyMakesRoomDespiteItsToken(t *testing.T) {
-	w := prepare(t, func(c *Config) { c.MaxConns = 1 })
+	fx := prepare(t, func(c *Config) { c.MaxConns = 1 })
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	taken := make(chan struct{}, 2)
-	w.listen(t, &watched{ln, taken})
-	head := "POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\nContent-Length: 65000\r\nAuthorization: Bearer " + w.token(t, "one", "eve", "phone")
-	if _, err := io.WriteString(w.dial(t), head+"\r\n\r\n"+hello); err != nil {
+	fx.listen(t, &watchedListener{ln, taken})
+	head := "POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\nContent-Length: 65000\r\nAuthorization: Bearer " + fx.token(t, "one", "eve", "phone")
+	if _, err := io.WriteString(fx.dial(t), head+"\r\n\r\n"+hello); err != nil {
 		t.Fatal(err)
 	}
 	<-taken
-	get(t, w.dial(t), "")
+	get(t, fx.dial(t), "")
 }
 
 func TestSilentConnectionsDoNotBlockCalls(t *testing.T) {
-	w := start(t, func(c *Config) { c.MaxConns, c.MaxConnsPerIP = 40, 5 })
+	fx := start(t, func(c *Config) { c.MaxConns, c.MaxConnsPerIP = 40, 5 })
 	flood := func() {
 		for i := range 17 * 10 {
 			from := &net.TCPAddr{IP: net.IPv4(127, 0, 1, byte(i%17))}
-			c, err := (&net.Dialer{LocalAddr: from}).Dial("tcp", w.addr)
+			c, err := (&net.Dialer{LocalAddr: from}).Dial("tcp", fx.addr)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -152,7 +152,7 @@ func TestSilentConnectionsDoNotBlockCalls(t *testing.T) {
 		}
 	}
 	flood()
-	slow := w.dial(t)
+	slow := fx.dial(t)
 	if _, err := io.WriteString(slow, "GET / HTTP/1.1\r\n"); err != nil {
 		t.Fatal(err)
 	}
@@ -163,7 +163,7 @@ func TestSilentConnectionsDoNotBlockCalls(t *testing.T) {
 	if _, err := slow.Read(make([]byte, 1)); err != nil {
 		t.Errorf("the client that needed more time got no response: %v", err)
 	}
-	if resp, body := do(t, w.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
+	if resp, body := do(t, fx.request(t, "Messages.Send", hello)); resp.StatusCode != http.StatusOK {
 		t.Errorf("status = %d, want 200: %s", resp.StatusCode, body)
 	}
 }
@@ -198,33 +198,33 @@ func TestConfigsThatAreRefused(t *testing.T) {
 }
 
 func TestHTTPAndWebSocketsShareTheRequestLimit(t *testing.T) {
-	w := start(t, nil)
-	w.mu.Lock()
-	ratelimit.RequestsPerMinute.Set(&w.policy, 60)
-	ratelimit.RequestBurst.Set(&w.policy, 2)
-	policy := w.policy
-	w.mu.Unlock()
-	ann := ratelimit.User{Tenant: 1, Number: entity.UserNumber(1, "ann")}.Calling(&entity.Method{}) // a command
-	for range 2 {                                                                                   // Over a socket.
-		if wait := w.requests.Take(ann, &policy, w.now()); wait != 0 {
+	fx := start(t, nil)
+	fx.mu.Lock()
+	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)
+	ratelimit.RequestBurst.Set(&fx.policy, 2)
+	policy := fx.policy
+	fx.mu.Unlock()
+	ann := ratelimit.User{Tenant: 1, Number: entity.UserNumber(1, "ann")}.ForMethod(&entity.Method{}) // a command
+	for range 2 {                                                                                     // Over a socket.
+		if wait := fx.requests.Take(ann, &policy, fx.now()); wait != 0 {
 			t.Fatalf("wait = %v, want none", wait)
 		}
 	}
-	resp, body := do(t, w.request(t, "Messages.Send", hello))
+	resp, body := do(t, fx.request(t, "Messages.Send", hello))
 	wantProblem(t, resp, body, http.StatusTooManyRequests, "exhausted")
 }
 
 func TestSearchingKeepsNobodyFromReadingOrWriting(t *testing.T) {
-	w := start(t, nil)
-	w.mu.Lock()
-	ratelimit.RequestsPerMinute.Set(&w.policy, 1)
-	ratelimit.RequestBurst.Set(&w.policy, 1)
-	w.mu.Unlock()
+	fx := start(t, nil)
+	fx.mu.Lock()
+	ratelimit.RequestsPerMinute.Set(&fx.policy, 1)
+	ratelimit.RequestBurst.Set(&fx.policy, 1)
+	fx.mu.Unlock()
 	for _, ask := range []struct {
 		method  string
 		refused bool
 	}{{"Search.Messages", false}, {"Search.Within", true}, {"Search.Names", true}, {"Dialogs.List", false}, {"Messages.History", true}, {"Messages.Send", false}} {
-		if resp, _ := do(t, w.request(t, ask.method, "{}")); (resp.StatusCode == http.StatusTooManyRequests) != ask.refused || resp.StatusCode == http.StatusNotFound {
+		if resp, _ := do(t, fx.request(t, ask.method, "{}")); (resp.StatusCode == http.StatusTooManyRequests) != ask.refused || resp.StatusCode == http.StatusNotFound {
 			t.Errorf("%s: %s", ask.method, resp.Status)
 		}
 	}

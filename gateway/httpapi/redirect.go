@@ -6,13 +6,13 @@ import (
 	"kith/actors/entity"
 )
 
-// Lead redirects browsers from path to the address that the function returns, which is called
+// Redirect redirects browsers from path to the address that the function returns, which is called
 // for each request. Lead may be called while the Door serves.
-func (d *Door) Lead(path string, to func() (string, error)) {
-	d.leads.Store(path, &route{name: "lead", verbs: []string{fasthttp.MethodGet}, latency: d.metrics.latency.WithLabelValues("lead"), serve: func(x *exchange) *problem {
+func (s *Server) Redirect(path string, to func() (string, error)) {
+	s.redirects.Store(path, &route{name: "lead", verbs: []string{fasthttp.MethodGet}, latency: s.metrics.latency.WithLabelValues("lead"), serve: func(x *exchange) *problem {
 		there, err := to()
 		if err != nil {
-			d.log.Warn("the target of a redirect could not be determined", "error", err)
+			s.log.Warn("the target of a redirect could not be determined", "error", err)
 			return refuse(entity.Internal, "the server could not determine where this address leads; its log has the reason")
 		}
 		x.ctx.Response.Header.Set(fasthttp.HeaderLocation, there)
@@ -22,9 +22,9 @@ func (d *Door) Lead(path string, to func() (string, error)) {
 	}})
 }
 
-// leading returns the route of a path that Lead was called for, or nil.
-func (d *Door) leading(path string) *route {
-	r, _ := d.leads.Load(path)
+// redirectRoute returns the route of a path that Lead was called for, or nil.
+func (s *Server) redirectRoute(path string) *route {
+	r, _ := s.redirects.Load(path)
 	lead, _ := r.(*route)
 	return lead
 }

@@ -19,7 +19,7 @@ const methodPath = "/v1/"
 type route struct {
 	name    string   // in metrics and logs
 	verbs   []string // the allowed HTTP methods, besides OPTIONS
-	serve   step
+	serve   handlerFunc
 	below   bool        // it also has the paths with one more part
 	options [][2]string // header fields of the response to OPTIONS
 	ai      bool        // it belongs to the AI API, which has larger bodies, and errors in its own form
@@ -30,43 +30,43 @@ type route struct {
 }
 
 // addRoutes adds a route for each method that clients may call, and for the pages.
-func (d *Door) addRoutes() {
-	d.routes = map[string]*route{}
-	call := d.authenticated(d.received(d.limited(d.registered(d.called))))
-	for _, m := range d.registry.PublicMethods() {
-		r := d.addRoute(methodPath+m.Name, m.Name, call, fasthttp.MethodPost)
+func (s *Server) addRoutes() {
+	s.routes = map[string]*route{}
+	call := s.withAuth(s.withBody(s.withRateLimit(s.withRegistration(s.serveCall))))
+	for _, m := range s.registry.PublicMethods() {
+		r := s.addRoute(methodPath+m.Name, m.Name, call, fasthttp.MethodPost)
 		if r.method = m; m.Open {
-			r.serve = d.received(d.called)
+			r.serve = s.withBody(s.serveCall)
 		}
 		if !m.ReadOnly() {
 			r.requestID = m.New().ProtoReflect().Descriptor().Fields().ByName("request_id")
 		}
 	}
-	d.addPage("/", "index", "text/plain; charset=utf-8",
+	s.addPage("/", "index", "text/plain; charset=utf-8",
 		[]byte("This is Kith. POST "+methodPath+"<Service>.<Method> calls a method; GET "+methodPath+" lists them.\n"))
-	d.addPage(methodPath, "methods", "application/json", listPage(Describe(d.registry.PublicMethods())))
-	d.addRoute(wire.SocketPath, "websocket", func(*exchange) *problem {
+	s.addPage(methodPath, "methods", "application/json", listPage(Describe(s.registry.PublicMethods())))
+	s.addRoute(wire.SocketPath, "websocket", func(*exchange) *problem {
 		return unsupported(fasthttp.StatusUpgradeRequired, "this path is for WebSockets; POST %s<Service>.<Method> calls a method", methodPath)
 	}, fasthttp.MethodGet)
-	d.nowhere = &route{name: "none", latency: d.metrics.latency.WithLabelValues("none")}
+	s.notFound = &route{name: "none", latency: s.metrics.latency.WithLabelValues("none")}
 }
 
-func (d *Door) addRoute(path, name string, serve step, verbs ...string) *route {
-	r := &route{name: name, verbs: verbs, serve: serve, latency: d.metrics.latency.WithLabelValues(name)}
-	d.routes[path] = r
+func (s *Server) addRoute(path, name string, serve handlerFunc, verbs ...string) *route {
+	r := &route{name: name, verbs: verbs, serve: serve, latency: s.metrics.latency.WithLabelValues(name)}
+	s.routes[path] = r
 	return r
 }
 
 // rulesAt returns a method whose rules apply at a path. Errors name the path, and so does the security log of somebody as whom a key acts.
-func (d *Door) rulesAt(path, method string) *entity.Method {
-	rules := *d.registry.ByName(method)
+func (s *Server) rulesAt(path, method string) *entity.Method {
+	rules := *s.registry.ByName(method)
 	rules.Name = path
 	return &rules
 }
 
 // addPage adds a page with constant content.
-func (d *Door) addPage(path, name, contentType string, body []byte) {
-	d.addRoute(path, name, func(x *exchange) *problem {
+func (s *Server) addPage(path, name, contentType string, body []byte) {
+	s.addRoute(path, name, func(x *exchange) *problem {
 		x.ctx.SetContentType(contentType)
 		x.ctx.SetBody(body)
 		return nil

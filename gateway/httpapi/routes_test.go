@@ -11,8 +11,8 @@ import (
 )
 
 func TestTheMethodListIsWhatCanBeCalled(t *testing.T) {
-	w := start(t, nil)
-	r, err := http.NewRequest(http.MethodGet, "http://"+w.addr+"/v1/", nil)
+	fx := start(t, nil)
+	r, err := http.NewRequest(http.MethodGet, "http://"+fx.addr+"/v1/", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +32,7 @@ func TestTheMethodListIsWhatCanBeCalled(t *testing.T) {
 			}
 		}
 	}
-	for _, m := range w.door.registry.Methods() {
+	for _, m := range fx.server.registry.Methods() {
 		if _, ok := named[m.Name]; ok != m.IsPublic() {
 			t.Errorf("%s (internal: %v) is in the list: %v", m.Name, m.Internal, ok)
 		}
@@ -59,9 +59,9 @@ func TestTheMethodListIsWhatCanBeCalled(t *testing.T) {
 }
 
 func TestTheIndexSaysWhatThisIs(t *testing.T) {
-	w := start(t, nil)
+	fx := start(t, nil)
 	for _, method := range []string{http.MethodGet, http.MethodHead} {
-		r, err := http.NewRequest(method, "http://"+w.addr+"/", nil)
+		r, err := http.NewRequest(method, "http://"+fx.addr+"/", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,8 +97,8 @@ func TestPagesOfOtherOrigins(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			w := start(t, func(cfg *Config) { cfg.Origins = c.origins })
-			r := w.request(t, "Messages.Send", hello)
+			fx := start(t, func(cfg *Config) { cfg.Origins = c.origins })
+			r := fx.request(t, "Messages.Send", hello)
 			r.Method = c.method
 			if c.origin != "" {
 				r.Header.Set("Origin", c.origin)
@@ -126,8 +126,8 @@ func TestPagesOfOtherOrigins(t *testing.T) {
 func TestAccept(t *testing.T) {
 	cases := []struct {
 		accept string
-		in     *media
-		want   *media
+		in     *mediaType
+		want   *mediaType
 	}{
 		{"", jsonMedia, jsonMedia},
 		{"", protoMedia, protoMedia},

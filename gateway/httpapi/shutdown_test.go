@@ -14,10 +14,10 @@ import (
 	"kith/actors/pb"
 )
 
-// held makes calls wait until the test lets them continue.
-func (w *world) held() (asked chan func(entity.Result)) {
+// blockCalls makes calls wait until the test lets them continue.
+func (fx *fixture) blockCalls() (asked chan func(entity.Result)) {
 	asked = make(chan func(entity.Result), 1)
-	w.node.answers(func(_ *entity.Call, done func(entity.Result)) { asked <- done })
+	fx.node.answers(func(_ *entity.Call, done func(entity.Result)) { asked <- done })
 	return asked
 }
 
@@ -41,14 +41,14 @@ func send(r *http.Request) (answer chan any) {
 }
 
 func TestShutdownAnswersRequestsInProgress(t *testing.T) {
-	w := start(t, nil)
-	asked := w.held()
-	answer := send(w.request(t, "Messages.Send", hello))
+	fx := start(t, nil)
+	asked := fx.blockCalls()
+	answer := send(fx.request(t, "Messages.Send", hello))
 	done := <-asked
 	ended := make(chan error, 1)
-	go func() { ended <- w.door.Shutdown(context.Background()) }()
+	go func() { ended <- fx.server.Shutdown(context.Background()) }()
 	for { // Until no connection is accepted any more.
-		c, err := net.Dial("tcp", w.addr)
+		c, err := net.Dial("tcp", fx.addr)
 		if err != nil {
 			break
 		}
@@ -65,13 +65,13 @@ func TestShutdownAnswersRequestsInProgress(t *testing.T) {
 }
 
 func TestShutdownDoesNotWaitForever(t *testing.T) {
-	w := start(t, nil)
-	asked := w.held()
-	answer := send(w.request(t, "Messages.Send", hello))
+	fx := start(t, nil)
+	asked := fx.blockCalls()
+	answer := send(fx.request(t, "Messages.Send", hello))
 	done := <-asked
 	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)
 	defer cancel()
-	if err := w.door.Shutdown(ctx); !errors.Is(err, context.DeadlineExceeded) {
+	if err := fx.server.Shutdown(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("Shutdown = %v, want the deadline's error", err)
 	}
 	if err, ok := (<-answer).(error); !ok {
@@ -81,15 +81,15 @@ func TestShutdownDoesNotWaitForever(t *testing.T) {
 }
 
 func TestAServerDoesNotStartAfterItsShutdown(t *testing.T) {
-	w := prepare(t, nil)
-	if err := w.door.Shutdown(context.Background()); err != nil {
+	fx := prepare(t, nil)
+	if err := fx.server.Shutdown(context.Background()); err != nil {
 		t.Fatal(err)
 	}
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := w.door.Serve(ln); err != nil {
+	if err := fx.server.Serve(ln); err != nil {
 		t.Errorf("Serve = %v, want nil", err)
 	}
 	if _, err := net.Dial("tcp", ln.Addr().String()); err == nil {
@@ -97,13 +97,13 @@ func TestAServerDoesNotStartAfterItsShutdown(t *testing.T) {
 	}
 }
 
-// scripted is a listener that returns the given errors.
-type scripted struct {
+// failingListener is a listener that returns the given errors.
+type failingListener struct {
 	net.Listener
 	errs []error
 }
 
-func (s *scripted) Accept() (net.Conn, error) {
+func (s *failingListener) Accept() (net.Conn, error) {
 	if len(s.errs) == 0 {
 		return s.Listener.Accept()
 	}
@@ -113,28 +113,28 @@ func (s *scripted) Accept() (net.Conn, error) {
 }
 
 func TestTheListenerSurvivesALackOfFileDescriptors(t *testing.T) {
-	w := prepare(t, nil)
+	fx := prepare(t, nil)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	full := &net.OpError{Op: "accept", Err: syscall.EMFILE}
-	go func() { w.served <- w.door.Serve(&scripted{ln, []error{full, full}}) }()
-	w.addr = ln.Addr().String()
-	get(t, w.dial(t), "Connection: close\r\n")
-	if err := errors.Join(w.door.Shutdown(context.Background()), <-w.served); err != nil {
+	go func() { fx.served <- fx.server.Serve(&failingListener{ln, []error{full, full}}) }()
+	fx.addr = ln.Addr().String()
+	get(t, fx.dial(t), "Connection: close\r\n")
+	if err := errors.Join(fx.server.Shutdown(context.Background()), <-fx.served); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestAListenerThatBreaksIsAnError(t *testing.T) {
-	w := prepare(t, nil)
+	fx := prepare(t, nil)
 	broken := errors.New("the network is gone")
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := w.door.Serve(&scripted{ln, []error{broken}}); !errors.Is(err, broken) {
+	if err := fx.server.Serve(&failingListener{ln, []error{broken}}); !errors.Is(err, broken) {
 		t.Errorf("Serve = %v, want %v", err, broken)
 	}
 	if err := ln.Close(); err != nil {

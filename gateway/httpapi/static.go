@@ -18,8 +18,8 @@ const (
 	// hashedFiles is the folder of the files whose names contain a hash of their content.
 	hashedFiles = "assets/"
 
-	// forever is the Cache-Control of these files. A file with other content has another name.
-	forever = "public, max-age=31536000, immutable"
+	// cacheForever is the Cache-Control of these files. A file with other content has another name.
+	cacheForever = "public, max-age=31536000, immutable"
 
 	// brotliLevel is the compression level. A browser waits while a file is compressed. 6: the
 	// largest file takes 35 ms. Level 11 makes it 8 % smaller, but takes 3 s.
@@ -33,9 +33,9 @@ const pagePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img
 	"media-src 'self' blob:; connect-src 'self'; worker-src 'self'; manifest-src 'self'; base-uri 'none'; " +
 	"form-action 'self'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// pageFields are the header fields of all files of the page. They turn off the browser
+// pageHeaders are the header fields of all files of the page. They turn off the browser
 // features that the page does not use, so that an attacker cannot use them either.
-var pageFields = [][2]string{
+var pageHeaders = [][2]string{
 	{"Content-Security-Policy", pagePolicy},
 	{"Cross-Origin-Opener-Policy", "same-origin"}, // A site that has opened the page cannot go on steering it.
 	{"Referrer-Policy", "no-referrer"},
@@ -63,9 +63,9 @@ var pageTypes = map[string]string{
 	".woff2":       "font/woff2",
 }
 
-// A pageFile is a file of the page. Its tag and each compressed form are made once, at the first request
+// A staticFile is a file of the page. Its tag and each compressed form are made once, at the first request
 // for them.
-type pageFile struct {
+type staticFile struct {
 	kind, cache string
 	tag         func() string
 	plain       []byte
@@ -78,15 +78,15 @@ type coding struct {
 	body func() []byte
 }
 
-// addFiles adds a route for each file of the page.
-func (d *Door) addFiles(files fs.FS) error {
-	return readPage(files, func(name string, f *pageFile) {
-		d.addRoute("/"+name, "page", f.serve, fasthttp.MethodGet, fasthttp.MethodHead)
+// addStaticFiles adds a route for each file of the page.
+func (s *Server) addStaticFiles(files fs.FS) error {
+	return readPage(files, func(name string, f *staticFile) {
+		s.addRoute("/"+name, "page", f.serve, fasthttp.MethodGet, fasthttp.MethodHead)
 	})
 }
 
 // readPage calls add with each file of a page. The name of the page itself is empty.
-func readPage(files fs.FS, add func(name string, f *pageFile)) error {
+func readPage(files fs.FS, add func(name string, f *staticFile)) error {
 	return fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -95,12 +95,12 @@ func readPage(files fs.FS, add func(name string, f *pageFile)) error {
 		if err != nil {
 			return err
 		}
-		f := newPageFile(name, body)
+		f := newStaticFile(name, body)
 		if f.kind == "" {
 			return fmt.Errorf("the media type of %s is unknown", name)
 		}
 		if strings.HasPrefix(name, hashedFiles) {
-			f.cache = forever
+			f.cache = cacheForever
 		}
 		if name == indexFile {
 			name = ""
@@ -110,9 +110,9 @@ func readPage(files fs.FS, add func(name string, f *pageFile)) error {
 	})
 }
 
-func newPageFile(name string, body []byte) *pageFile {
-	f := &pageFile{kind: pageTypes[path.Ext(name)], cache: "no-cache", plain: body}
-	f.tag = sync.OnceValue(func() string { return tagOf(body) })
+func newStaticFile(name string, body []byte) *staticFile {
+	f := &staticFile{kind: pageTypes[path.Ext(name)], cache: "no-cache", plain: body}
+	f.tag = sync.OnceValue(func() string { return etagOf(body) })
 	f.codings = []coding{
 		{"br", sync.OnceValue(func() []byte { return fasthttp.AppendBrotliBytesLevel(nil, body, brotliLevel) })},
 		{"gzip", sync.OnceValue(func() []byte { return fasthttp.AppendGzipBytesLevel(nil, body, fasthttp.CompressBestCompression) })},
@@ -121,19 +121,19 @@ func newPageFile(name string, body []byte) *pageFile {
 }
 
 // serve responds with the file, or with 304 if the browser already has it.
-func (f *pageFile) serve(x *exchange) *problem {
+func (f *staticFile) serve(x *exchange) *problem {
 	h := &x.ctx.Response.Header
-	for _, field := range pageFields {
+	for _, field := range pageHeaders {
 		h.Add(field[0], field[1])
 	}
 	h.Set(fasthttp.HeaderCacheControl, f.cache)
-	if x.has(f.tag()) {
+	if x.matchETag(f.tag()) {
 		return nil
 	}
 	x.ctx.SetContentType(f.kind)
-	x.ctx.Conn().(*conn).debt.shared = true
+	x.ctx.Conn().(*conn).backlog.shared = true
 	x.ctx.Response.SetBodyRaw(f.plain)
-	accept := x.field(fasthttp.HeaderAcceptEncoding)
+	accept := x.header(fasthttp.HeaderAcceptEncoding)
 	for _, c := range f.codings {
 		if accepts(accept, c.name) && len(c.body()) < len(f.plain) {
 			h.Set(fasthttp.HeaderContentEncoding, c.name)
@@ -144,16 +144,16 @@ func (f *pageFile) serve(x *exchange) *problem {
 	return nil
 }
 
-// tagOf returns the ETag of a body.
-func tagOf(body []byte) string {
+// etagOf returns the ETag of a body.
+func etagOf(body []byte) string {
 	sum := sha256.Sum256(body)
 	return fmt.Sprintf(`W/"%x"`, sum[:8])
 }
 
-// has sets the ETag of the response, and the status 304 if the client has this body already. It reports whether they have.
-func (x *exchange) has(tag string) bool {
+// matchETag sets the ETag of the response, and the status 304 if the client has this body already. It reports whether they have.
+func (x *exchange) matchETag(tag string) bool {
 	x.ctx.Response.Header.Set(fasthttp.HeaderETag, tag)
-	known := strings.Contains(x.field(fasthttp.HeaderIfNoneMatch), tag)
+	known := strings.Contains(x.header(fasthttp.HeaderIfNoneMatch), tag)
 	if known {
 		x.ctx.SetStatusCode(fasthttp.StatusNotModified)
 	}

@@ -16,10 +16,10 @@ import (
 var script = strings.Repeat("render('hello');\n", 500)
 
 // withPage starts a Door with a page of three files.
-func withPage(t *testing.T) *world {
+func withPage(t *testing.T) *fixture {
 	t.Helper()
-	w := prepare(t, nil)
-	err := w.door.addFiles(fstest.MapFS{
+	fx := prepare(t, nil)
+	err := fx.server.addStaticFiles(fstest.MapFS{
 		"index.html":          {Data: []byte("<p>GET /v1/ lists the methods.")},
 		"worker.js":           {Data: []byte(script)},
 		"assets/main-7aF3.js": {Data: []byte(script)},
@@ -31,14 +31,14 @@ func withPage(t *testing.T) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.listen(t, ln)
-	return w
+	fx.listen(t, ln)
+	return fx
 }
 
 // get requests a path as a browser does, with header fields as name and value.
-func (w *world) get(t *testing.T, method, path string, fields ...string) (*http.Response, []byte) {
+func (fx *fixture) get(t *testing.T, method, path string, fields ...string) (*http.Response, []byte) {
 	t.Helper()
-	r, err := http.NewRequest(method, "http://"+w.addr+path, nil)
+	r, err := http.NewRequest(method, "http://"+fx.addr+path, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,34 +59,34 @@ func (w *world) get(t *testing.T, method, path string, fields ...string) (*http.
 }
 
 func TestThePageIsKeptAsLongAsItsNamesSay(t *testing.T) {
-	w := withPage(t)
+	fx := withPage(t)
 	for path, want := range map[string][2]string{
 		"/":                    {"text/html; charset=utf-8", "no-cache"},
 		"/worker.js":           {"text/javascript; charset=utf-8", "no-cache"},
 		"/assets/main-7aF3.js": {"text/javascript; charset=utf-8", "public, max-age=31536000, immutable"},
 	} {
-		resp, body := w.get(t, http.MethodGet, path)
+		resp, body := fx.get(t, http.MethodGet, path)
 		if got := [2]string{resp.Header.Get("Content-Type"), resp.Header.Get("Cache-Control")}; got != want || len(body) == 0 {
 			t.Errorf("%s: %v with %d bytes, want %v", path, got, len(body), want)
 		}
 		if policy := resp.Header.Get("Content-Security-Policy"); !strings.Contains(policy, "default-src 'none'") || !strings.Contains(policy, "frame-ancestors 'none'") {
 			t.Errorf("%s: the policy is %q", path, policy)
 		}
-		head, none := w.get(t, http.MethodHead, path)
+		head, none := fx.get(t, http.MethodHead, path)
 		if head.ContentLength != int64(len(body)) || len(none) != 0 {
 			t.Errorf("HEAD %s: length %d and %d bytes, want %d and none", path, head.ContentLength, len(none), len(body))
 		}
-		again, none := w.get(t, http.MethodGet, path, "If-None-Match", resp.Header.Get("ETag"))
+		again, none := fx.get(t, http.MethodGet, path, "If-None-Match", resp.Header.Get("ETag"))
 		if again.StatusCode != http.StatusNotModified || len(none) != 0 {
 			t.Errorf("%s again: status %d with %d bytes, want 304 without", path, again.StatusCode, len(none))
 		}
 	}
-	resp, body := w.get(t, http.MethodGet, "/index.html")
+	resp, body := fx.get(t, http.MethodGet, "/index.html")
 	wantProblem(t, resp, body, http.StatusNotFound, "unsupported")
 }
 
 func TestThePageIsCompressedIfTheBrowserReadsThat(t *testing.T) {
-	w := withPage(t)
+	fx := withPage(t)
 	for accept, want := range map[string]string{
 		"gzip, deflate, br":  "br",
 		"GZIP":               "gzip",
@@ -94,7 +94,7 @@ func TestThePageIsCompressedIfTheBrowserReadsThat(t *testing.T) {
 		"zstd":               "",
 		"":                   "",
 	} {
-		resp, body := w.get(t, http.MethodGet, "/worker.js", "Accept-Encoding", accept)
+		resp, body := fx.get(t, http.MethodGet, "/worker.js", "Accept-Encoding", accept)
 		var err error
 		switch resp.Header.Get("Content-Encoding") {
 		case "br":
@@ -112,22 +112,22 @@ func TestThePageIsCompressedIfTheBrowserReadsThat(t *testing.T) {
 }
 
 func TestAFileOfAnUnknownTypeIsAnError(t *testing.T) {
-	err := prepare(t, nil).door.addFiles(fstest.MapFS{"notes.doc": {}})
+	err := prepare(t, nil).server.addStaticFiles(fstest.MapFS{"notes.doc": {}})
 	if err == nil || !strings.Contains(err.Error(), "notes.doc") {
 		t.Errorf("addFiles = %v, want an error with the name", err)
 	}
 }
 
 func TestAnAddressLeadsToAnother(t *testing.T) {
-	w := start(t, nil)
-	w.door.Lead("/in/code", func() (string, error) { return "/#there", nil })
-	w.door.Lead("/in/broken", func() (string, error) { return "", errors.New("no key") })
-	resp, _ := w.get(t, http.MethodGet, "/in/code")
+	fx := start(t, nil)
+	fx.server.Redirect("/in/code", func() (string, error) { return "/#there", nil })
+	fx.server.Redirect("/in/broken", func() (string, error) { return "", errors.New("no key") })
+	resp, _ := fx.get(t, http.MethodGet, "/in/code")
 	if resp.StatusCode != http.StatusSeeOther || resp.Header.Get("Location") != "/#there" || resp.Header.Get("Cache-Control") != "no-store" {
 		t.Errorf("status %d, header %v, want 303 to /#there, which is not cached", resp.StatusCode, resp.Header)
 	}
-	resp, body := w.get(t, http.MethodGet, "/in/broken")
+	resp, body := fx.get(t, http.MethodGet, "/in/broken")
 	wantProblem(t, resp, body, http.StatusInternalServerError, "internal")
-	resp, body = w.get(t, http.MethodGet, "/in/other")
+	resp, body = fx.get(t, http.MethodGet, "/in/other")
 	wantProblem(t, resp, body, http.StatusNotFound, "unsupported")
 }

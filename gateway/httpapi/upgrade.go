@@ -17,22 +17,22 @@ type upgradable interface {
 
 var webSocket = []byte("websocket")
 
-// upgraded returns a connection to its event loop if the client requests a WebSocket after
+// withUpgrade returns a connection to its event loop if the client requests a WebSocket after
 // other requests. Browsers open a new connection for a WebSocket, but proxies may reuse one.
-func (d *Door) upgraded(next step) step {
+func (s *Server) withUpgrade(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		c := x.ctx.Conn().(*conn)
 		origin, ok := c.Conn.(upgradable)
 		asks := x.ctx.IsGet() && bytes.EqualFold(x.ctx.Request.Header.Peek(fasthttp.HeaderUpgrade), webSocket)
-		if !ok || !asks || !origin.Upgradable() || !c.intake.alone(&x.ctx.Request) {
+		if !ok || !asks || !origin.Upgradable() || !c.inspector.alone(&x.ctx.Request) {
 			return next(x)
 		}
 		request := fmt.Appendf(nil, "GET %s HTTP/1.1\r\n%s", x.ctx.RequestURI(), x.ctx.Request.Header.RawHeaders())
 		x.ctx.HijackSetNoResponse(true)
 		x.ctx.Hijack(func(net.Conn) { // fasthttp closes the connection when this function returns.
-			c.work()
+			c.markBusy()
 			if err := origin.Upgrade(request); err != nil {
-				d.log.Warn("a connection could not be upgraded to a WebSocket", "error", err)
+				s.log.Warn("a connection could not be upgraded to a WebSocket", "error", err)
 			}
 		})
 		return nil

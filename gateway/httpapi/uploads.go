@@ -35,28 +35,30 @@ const (
 
 	// stallTimeout is how long a transfer may stand still.
 	stallTimeout = 30 * time.Second
-	// leastUploadRate bounds the time of a request after that, in bytes per second. 2 KiB: less than the
+	// minUploadRate bounds the time of a request after that, in bytes per second. 2 KiB: less than the
 	// slowest mobile networks, and who is cut off goes on with the next request.
-	leastUploadRate = 2 << 10
+	minUploadRate = 2 << 10
 )
 
 // addUploads adds the routes for creating an upload, and for each one.
-func (d *Door) addUploads() {
-	guarded := func(next step) step { return spoken(d.authenticated(d.limited(d.registered(next)))) }
-	all := d.addRoute(uploadsPath, "upload", guarded(d.create), fasthttp.MethodPost)
-	one := d.addRoute(uploadsPath+"/", "upload", guarded(d.upload), fasthttp.MethodHead, fasthttp.MethodPatch, fasthttp.MethodDelete, fasthttp.MethodPost)
+func (s *Server) addUploads() {
+	guarded := func(next handlerFunc) handlerFunc {
+		return withTusVersion(s.withAuth(s.withRateLimit(s.withRegistration(next))))
+	}
+	all := s.addRoute(uploadsPath, "upload", guarded(s.createUpload), fasthttp.MethodPost)
+	one := s.addRoute(uploadsPath+"/", "upload", guarded(s.upload), fasthttp.MethodHead, fasthttp.MethodPatch, fasthttp.MethodDelete, fasthttp.MethodPost)
 	for _, r := range []*route{all, one} {
-		r.method = d.rulesAt(uploadsPath, uploadRules)
+		r.method = s.rulesAt(uploadsPath, uploadRules)
 		r.options = [][2]string{{"Tus-Resumable", tusVersion}, {"Tus-Version", tusVersion}, {"Tus-Extension", tusExtensions}, {"Tus-Checksum-Algorithm", "sha1,sha256"}}
 	}
 	one.below = true
 }
 
-// spoken refuses other versions of tus.
-func spoken(next step) step {
+// withTusVersion refuses other versions of tus.
+func withTusVersion(next handlerFunc) handlerFunc {
 	return func(x *exchange) *problem {
 		x.ctx.Response.Header.Set("Tus-Resumable", tusVersion)
-		if cmp.Or(x.field("Tus-Resumable"), tusVersion) != tusVersion {
+		if cmp.Or(x.header("Tus-Resumable"), tusVersion) != tusVersion {
 			x.ctx.Response.Header.Set("Tus-Version", tusVersion)
 			return unsupported(fasthttp.StatusPreconditionFailed, "only version %s of tus is supported", tusVersion)
 		}
@@ -64,19 +66,19 @@ func spoken(next step) step {
 	}
 }
 
-func (d *Door) create(x *exchange) *problem {
-	req, p := x.announced()
+func (s *Server) createUpload(x *exchange) *problem {
+	req, p := x.uploadRequest()
 	if p != nil {
 		return p
 	}
-	begun, err := d.depot.Begin(x.caller, req)
+	begun, err := s.files.Begin(x.caller, req)
 	if err != nil {
 		return fileRefusal(err)
 	}
 	x.ctx.Response.Header.Set(fasthttp.HeaderLocation, uploadsPath+"/"+begun.Ref)
-	x.describe(files.Upload{Length: req.Bytes, Until: time.UnixMilli(begun.Until)})
-	if n := x.ctx.Request.Header.ContentLength(); n > 0 || n == inChunks {
-		if p := d.write(x, begun.Ref, files.Piece{Again: true}); p != nil {
+	x.setUploadHeaders(files.Upload{Length: req.Bytes, Until: time.UnixMilli(begun.Until)})
+	if n := x.ctx.Request.Header.ContentLength(); n > 0 || n == chunkedLength {
+		if p := s.writeUpload(x, begun.Ref, files.Chunk{Retry: true}); p != nil {
 			return p
 		}
 	}
@@ -86,17 +88,17 @@ func (d *Door) create(x *exchange) *problem {
 	return nil
 }
 
-// announced returns what a request says about a new file.
-func (x *exchange) announced() (*pb.BeginFileRequest, *problem) {
-	length, err := strconv.ParseUint(cmp.Or(x.field("Upload-Length"), x.field(fasthttp.HeaderContentLength)), 10, 63)
-	if err != nil || x.field("Upload-Defer-Length") != "" {
+// uploadRequest returns what a request says about a new file.
+func (x *exchange) uploadRequest() (*pb.BeginFileRequest, *problem) {
+	length, err := strconv.ParseUint(cmp.Or(x.header("Upload-Length"), x.header(fasthttp.HeaderContentLength)), 10, 63)
+	if err != nil || x.header("Upload-Defer-Length") != "" {
 		return nil, refuse(entity.Invalid, "Upload-Length must say how many bytes the file has")
 	}
 	meta := map[string]string{}
 	for key, value := range x.ctx.QueryArgs().All() {
 		meta[string(key)] = string(value)
 	}
-	for pair := range strings.SplitSeq(x.field("Upload-Metadata"), ",") {
+	for pair := range strings.SplitSeq(x.header("Upload-Metadata"), ",") {
 		key, encoded, _ := strings.Cut(strings.TrimSpace(pair), " ")
 		value, err := base64.StdEncoding.DecodeString(encoded)
 		if err != nil {
@@ -106,53 +108,53 @@ func (x *exchange) announced() (*pb.BeginFileRequest, *problem) {
 	}
 	original, named := meta["original"]
 	return &pb.BeginFileRequest{
-		RequestId: x.field("Idempotency-Key"), Bytes: length, Original: named && original != "false",
+		RequestId: x.header("Idempotency-Key"), Bytes: length, Original: named && original != "false",
 		Name: strings.ToValidUTF8(meta["filename"], ""), Mime: strings.ToValidUTF8(meta["filetype"], ""),
 	}, nil
 }
 
 // upload answers a request about one upload. Some clients can only POST.
-func (d *Door) upload(x *exchange) *problem {
+func (s *Server) upload(x *exchange) *problem {
 	verb := string(x.ctx.Method())
 	if verb == fasthttp.MethodPost {
-		verb = x.field("X-HTTP-Method-Override")
+		verb = x.header("X-HTTP-Method-Override")
 	}
 	x.ctx.SetStatusCode(fasthttp.StatusNoContent)
-	switch ref := x.last(); verb {
+	switch ref := x.lastSegment(); verb {
 	case fasthttp.MethodHead:
-		u, err := d.depot.Resume(x.caller, ref)
+		u, err := s.files.Resume(x.caller, ref)
 		if err != nil {
 			return fileRefusal(err)
 		}
-		x.describe(u)
+		x.setUploadHeaders(u)
 		x.ctx.SetStatusCode(fasthttp.StatusOK)
 		return nil
 	case fasthttp.MethodDelete:
-		_, p := d.await(&entity.Call{Method: d.registry.ByName("Files.Delete"), To: x.caller.Ref(), Caller: x.caller, Req: &pb.DeleteFileRequest{Ref: ref}}, 0)
+		_, p := s.await(&entity.Call{Method: s.registry.ByName("Files.Delete"), To: x.caller.Ref(), Caller: x.caller, Req: &pb.DeleteFileRequest{Ref: ref}}, 0)
 		return p
 	case fasthttp.MethodPatch:
-		offset, err := strconv.ParseUint(x.field("Upload-Offset"), 10, 63)
+		offset, err := strconv.ParseUint(x.header("Upload-Offset"), 10, 63)
 		if err != nil {
 			return refuse(entity.Invalid, "Upload-Offset must say where these bytes belong")
 		}
 		if string(x.ctx.Request.Header.ContentType()) != tusType {
 			return unsupported(fasthttp.StatusUnsupportedMediaType, "the Content-Type must be %s", tusType)
 		}
-		return d.write(x, ref, files.Piece{Offset: offset})
+		return s.writeUpload(x, ref, files.Chunk{Offset: offset})
 	}
 	return refuse(entity.Invalid, "X-HTTP-Method-Override must be HEAD, PATCH or DELETE")
 }
 
-// write adds the body of a request to an upload.
-func (d *Door) write(x *exchange, ref string, piece files.Piece) *problem {
+// writeUpload adds the body of a request to an upload.
+func (s *Server) writeUpload(x *exchange, ref string, piece files.Chunk) *problem {
 	c := x.ctx.Conn().(*conn)
-	body := &inflow{conn: c, stream: x.ctx.Request.BodyStream(), announced: int64(x.ctx.Request.Header.ContentLength())}
+	body := &uploadBody{conn: c, stream: x.ctx.Request.BodyStream(), announced: int64(x.ctx.Request.Header.ContentLength())}
 	piece.Body = body.until
 	if p := x.checksum(&piece); p != nil {
 		return p
 	}
-	c.work() // The depot limits how many there are.
-	u, err := d.depot.Write(x.caller, ref, piece)
+	c.markBusy() // The depot limits how many there are.
+	u, err := s.files.Write(x.caller, ref, piece)
 	if body.detach(); body.whole {
 		_ = x.ctx.Request.CloseBodyStream() // It cannot fail: the body was read to its end.
 	}
@@ -160,13 +162,13 @@ func (d *Door) write(x *exchange, ref string, piece files.Piece) *problem {
 	if err != nil {
 		return fileRefusal(err)
 	}
-	x.describe(u)
+	x.setUploadHeaders(u)
 	return nil
 }
 
 // checksum reads the field Upload-Checksum.
-func (x *exchange) checksum(piece *files.Piece) *problem {
-	algorithm, encoded, _ := strings.Cut(x.field("Upload-Checksum"), " ")
+func (x *exchange) checksum(piece *files.Chunk) *problem {
+	algorithm, encoded, _ := strings.Cut(x.header("Upload-Checksum"), " ")
 	sum, err := base64.StdEncoding.DecodeString(encoded)
 	switch piece.Sum = sum; {
 	case algorithm == "":
@@ -180,8 +182,8 @@ func (x *exchange) checksum(piece *files.Piece) *problem {
 	return nil
 }
 
-// describe adds the state of an upload to the response.
-func (x *exchange) describe(u files.Upload) {
+// setUploadHeaders adds the state of an upload to the response.
+func (x *exchange) setUploadHeaders(u files.Upload) {
 	h := &x.ctx.Response.Header
 	h.Set("Upload-Offset", strconv.FormatUint(u.Offset, 10))
 	h.Set("Upload-Length", strconv.FormatUint(u.Length, 10))
@@ -208,8 +210,8 @@ func fileRefusal(err error) *problem {
 	return p
 }
 
-// An inflow is a body that may take long, but not for ever.
-type inflow struct {
+// An uploadBody is a body that may take long, but not for ever.
+type uploadBody struct {
 	conn      *conn
 	stream    io.Reader // nil: there is no body
 	announced int64     // negative: it comes in chunks
@@ -221,14 +223,14 @@ type inflow struct {
 }
 
 // until makes reading fail when a context ends.
-func (b *inflow) until(ctx context.Context) io.Reader {
+func (b *uploadBody) until(ctx context.Context) io.Reader {
 	b.ctx, b.began = ctx, time.Now()
 	b.stop = context.AfterFunc(ctx, func() { _ = b.conn.SetReadDeadline(time.Now()) }) // If that fails, so does Read.
 	return b
 }
 
 // detach keeps the context from ending the next request of the connection.
-func (b *inflow) detach() {
+func (b *uploadBody) detach() {
 	if b.stop != nil && !b.stop() {
 		b.whole = false // It may just be doing that, so the connection is not used again.
 	}
@@ -236,8 +238,8 @@ func (b *inflow) detach() {
 }
 
 // Read implements io.Reader.
-func (b *inflow) Read(to []byte) (n int, err error) {
-	patience := min(stallTimeout, stallTimeout+time.Duration(b.bytes/leastUploadRate)*time.Second-time.Since(b.began))
+func (b *uploadBody) Read(to []byte) (n int, err error) {
+	patience := min(stallTimeout, stallTimeout+time.Duration(b.bytes/minUploadRate)*time.Second-time.Since(b.began))
 	if err = errors.Join(b.conn.SetReadDeadline(time.Now().Add(patience)), b.ctx.Err()); err != nil { // In this order.
 		return 0, err
 	}

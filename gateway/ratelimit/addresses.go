@@ -11,7 +11,7 @@ import (
 // Addresses counts the connections of each address, so that one address cannot use up
 // all connections. It is safe for concurrent use.
 type Addresses struct {
-	most int // connections allowed per address
+	limit int // connections allowed per address
 
 	mu   sync.Mutex // guards the fields below
 	open map[netip.Prefix]int
@@ -19,7 +19,7 @@ type Addresses struct {
 
 // NewAddresses returns Addresses that allow most connections per address.
 func NewAddresses(most int) *Addresses {
-	return &Addresses{most: most, open: map[netip.Prefix]int{}}
+	return &Addresses{limit: most, open: map[netip.Prefix]int{}}
 }
 
 // Take counts a new connection of an address, and reports whether it is allowed. A
@@ -30,7 +30,7 @@ func (a *Addresses) Take(p netip.Prefix) bool {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.open[p] >= a.most {
+	if a.open[p] >= a.limit {
 		return false
 	}
 	a.open[p]++
@@ -75,9 +75,9 @@ func AddressOf(ip netip.Addr) netip.Prefix {
 // SiteOf is like AddressOf, but returns the largest IPv6 network that one customer usually has.
 func SiteOf(ip netip.Addr) netip.Prefix { return networkOf(AddressOf(ip.Unmap())) }
 
-// Stranger returns a caller for the queries of somebody who is not signed in. Queries take turns by
+// AnonymousCaller returns a caller for the queries of somebody who is not signed in. Queries take turns by
 // caller, so one address cannot fill the queue of all others.
-func Stranger(t entity.Tenant, ip netip.Addr) entity.Caller {
+func AnonymousCaller(t entity.Tenant, ip netip.Addr) entity.Caller {
 	return entity.Caller{Tenant: t, Number: entity.UserNumber(t, "address "+AddressOf(ip).String())}
 }
 

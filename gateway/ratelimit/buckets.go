@@ -21,10 +21,10 @@ func (r Rate) room() time.Duration { return r.Each * time.Duration(max(1, r.Burs
 
 // Buckets has a token bucket for each key. It only stores the time at which a bucket is full again. It
 // is safe for concurrent use.
-type Buckets[K comparable] struct{ full *Recent[K, time.Time] }
+type Buckets[K comparable] struct{ full *Cache[K, time.Time] }
 
 // NewBuckets returns buckets that are all full.
-func NewBuckets[K comparable]() Buckets[K] { return Buckets[K]{NewRecent[K, time.Time](maxBuckets)} }
+func NewBuckets[K comparable]() Buckets[K] { return Buckets[K]{NewCache[K, time.Time](maxBuckets)} }
 
 // longDebt is how far from full a bucket is that other keys do not push out.
 const longDebt = 15 * time.Second
@@ -51,8 +51,8 @@ func (b Buckets[K]) Take(key K, r Rate, now time.Time) (wait time.Duration) {
 	return wait
 }
 
-// Owe takes tokens for what is done already, so the bucket may go into debt. It returns how long it takes until there is one again.
-func (b Buckets[K]) Owe(key K, r Rate, tokens int, now time.Time) (wait time.Duration) {
+// Charge takes tokens for what is done already, so the bucket may go into debt. It returns how long it takes until there is one again.
+func (b Buckets[K]) Charge(key K, r Rate, tokens int, now time.Time) (wait time.Duration) {
 	b.update(key, now, func(full time.Time) time.Time {
 		lacks := min(max(0, full.Sub(now))+time.Duration(tokens)*r.Each, r.room()+maxDebt)
 		wait = max(0, lacks-r.room())
@@ -61,7 +61,7 @@ func (b Buckets[K]) Owe(key K, r Rate, tokens int, now time.Time) (wait time.Dur
 	return wait
 }
 
-// Return puts a token back.
-func (b Buckets[K]) Return(key K, r Rate) {
+// Refund puts a token back.
+func (b Buckets[K]) Refund(key K, r Rate) {
 	b.full.Update(key, func(full time.Time) time.Time { return full.Add(-r.Each) })
 }

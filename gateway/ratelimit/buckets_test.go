@@ -7,7 +7,7 @@ import (
 
 func TestOtherKeysDoNotPushOutADebt(t *testing.T) {
 	b, rate, now := NewBuckets[int](), Per(10, time.Second), time.Unix(1, 0)
-	b.Owe(-1, rate, 1000, now)
+	b.Charge(-1, rate, 1000, now)
 	for key := range 3 * maxBuckets {
 		b.Take(key, rate, now)
 	}

@@ -10,7 +10,7 @@ import (
 func TestTheNetworkWithMostMembersLosesOneFirst(t *testing.T) {
 	place := func(text string) netip.Prefix { return netip.MustParsePrefix(text) }
 	mass, few, alone := place("192.0.2.1/32"), place("192.0.2.2/32"), place("192.0.2.3/32")
-	var w Crowd[string]
+	var w EvictionQueue[string]
 	if w.Next() != nil || w.NextOf(mass) != nil {
 		t.Fatal("an empty crowd returns a member to evict")
 	}
@@ -22,7 +22,7 @@ func TestTheNetworkWithMostMembersLosesOneFirst(t *testing.T) {
 		{"near 1", place("2001:db8:7:1::/64")}, {"near 2", place("2001:db8:7:2::/64")}, {"near 3", place("2001:db8:7:3::/64")},
 		{"no address", netip.Prefix{}},
 	} {
-		w.Enter(m.name, m.from)
+		w.Add(m.name, m.from)
 	}
 	if got := w.NextOf(place("2001:db8:7:2::/64")); got == nil || got.Conn != "near 2" {
 		t.Errorf("NextOf = %v, want near 2", got)
@@ -31,9 +31,9 @@ func TestTheNetworkWithMostMembersLosesOneFirst(t *testing.T) {
 		t.Errorf("NextOf an address without members = %v", got.Conn)
 	}
 	var order []string
-	for m := w.Next(); m != nil; m = w.Next() {
-		order = append(order, m.Conn)
-		w.Leave(m)
+	for e := w.Next(); e != nil; e = w.Next() {
+		order = append(order, e.Conn)
+		w.Remove(e)
 	}
 	want := []string{"mass 1", "near 1", "few 1", "mass 2", "near 2", "alone", "few 2", "mass 3", "near 3", "no address"}
 	if !slices.Equal(order, want) {
@@ -47,14 +47,14 @@ func TestTheNetworkWithMostMembersLosesOneFirst(t *testing.T) {
 // Next returns the same member as a search through all members.
 func TestNextIsTheSameAsASearchFinds(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	var w Crowd[int]
-	var all []*Member[int]
+	var w EvictionQueue[int]
+	var all []*Entry[int]
 	for i := range 5000 {
 		if len(all) == 0 || random.IntN(9) < 5 {
-			all = append(all, w.Enter(i, AddressOf(addrOf(byte(random.IntN(12))))))
+			all = append(all, w.Add(i, AddressOf(addrOf(byte(random.IntN(12))))))
 		} else {
 			gone := random.IntN(len(all))
-			w.Leave(all[gone])
+			w.Remove(all[gone])
 			all = slices.Delete(all, gone, gone+1)
 		}
 		if got, want := w.Next(), search(all); got != want {
@@ -65,27 +65,27 @@ func TestNextIsTheSameAsASearchFinds(t *testing.T) {
 
 func addrOf(last byte) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, last}) }
 
-func search(all []*Member[int]) (next *Member[int]) {
+func search(all []*Entry[int]) (next *Entry[int]) {
 	sizes := map[netip.Prefix]int{}
-	for _, m := range all {
-		sizes[m.address]++
+	for _, e := range all {
+		sizes[e.address]++
 	}
-	for _, m := range all { // The oldest first.
-		if next == nil || sizes[m.address] > sizes[next.address] {
-			next = m
+	for _, e := range all { // The oldest first.
+		if next == nil || sizes[e.address] > sizes[next.address] {
+			next = e
 		}
 	}
 	return next
 }
 
-func BenchmarkCrowd(b *testing.B) {
-	var w Crowd[int]
+func BenchmarkEvictionQueue(b *testing.B) {
+	var w EvictionQueue[int]
 	for i := range 3000 {
-		w.Enter(i, AddressOf(addrOf(byte(i))))
+		w.Add(i, AddressOf(addrOf(byte(i))))
 	}
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
-		w.Enter(i, AddressOf(addrOf(byte(i*7))))
-		w.Leave(w.Next())
+		w.Add(i, AddressOf(addrOf(byte(i*7))))
+		w.Remove(w.Next())
 	}
 }

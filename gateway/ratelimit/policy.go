@@ -18,14 +18,14 @@ var (
 	RequestBurst = entity.NewInt("request_burst", 120, entity.Setting[int]{Unit: "requests", Min: 0, Max: 1_000_000,
 		Profiles: map[string]int{"dev": 0, "bench": 0},
 		About:    "is how many requests a user may make at once. 120: when a client starts, it requests everything that it shows.",
-		Check:    someBurst})
-	guessesPerMinute = entity.NewInt("name_lookups_per_minute", 30, entity.Setting[int]{Unit: "requests", Min: 0, Max: 100_000,
+		Check:    checkBurst})
+	lookupsPerMinute = entity.NewInt("name_lookups_per_minute", 30, entity.Setting[int]{Unit: "requests", Min: 0, Max: 100_000,
 		Profiles: map[string]int{"bench": 0},
 		About: "bounds how often a user finds out whether somebody has a username, after three times as many at once; 0: no limit. " +
 			"30: enough to type into a search, and slow for whoever wants a list of everybody."})
 )
 
-func someBurst(p *entity.Policy, burst int) error {
+func checkBurst(p *entity.Policy, burst int) error {
 	if burst == 0 && RequestsPerMinute.Of(p) > 0 {
 		return errors.New("request_burst is 0; with requests_per_minute set it must be at least 1")
 	}

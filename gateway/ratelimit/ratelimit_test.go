@@ -48,21 +48,21 @@ func TestARateIsKept(t *testing.T) {
 }
 
 func TestRecentIsBoundedAndKeepsWhatIsUsed(t *testing.T) {
-	r := NewRecent[int, int](100)
-	r.Put(-1, 7)
+	c := NewCache[int, int](100)
+	c.Put(-1, 7)
 	for i := range 10_000 {
-		r.Put(i, i)
-		if got := r.Get(-1); got != 7 {
+		c.Put(i, i)
+		if got := c.Get(-1); got != 7 {
 			t.Fatalf("after %d: get(-1) = %d, want 7, because it is used in every step", i, got)
 		}
-		if got := len(r.young) + len(r.old); got > 100 {
+		if got := len(c.young) + len(c.old); got > 100 {
 			t.Fatalf("after %d: %d keys, want at most 100", i, got)
 		}
 	}
-	if got := r.Get(0); got != 0 {
+	if got := c.Get(0); got != 0 {
 		t.Errorf("get(0) = %d, want 0, because the key was dropped", got)
 	}
-	if got := r.Get(9_999); got != 9_999 {
+	if got := c.Get(9_999); got != 9_999 {
 		t.Errorf("get(9999) = %d, want 9999", got)
 	}
 }
@@ -120,10 +120,10 @@ func TestConnectionsPerAddressAreBounded(t *testing.T) {
 }
 
 func TestMemoryOfRequestsIsBoundedPerUserAndInTotal(t *testing.T) {
-	const part = MaxHeldOfUser / 4
+	const part = MaxInFlightBytesPerUser / 4
 	r := NewRequests()
 	code := func(u uint64) entity.Code {
-		if err := r.Hold(User{1, u}, part); err != nil {
+		if err := r.ReserveMemory(User{1, u}, part); err != nil {
 			return err.Code
 		}
 		return 0
@@ -139,12 +139,12 @@ func TestMemoryOfRequestsIsBoundedPerUserAndInTotal(t *testing.T) {
 	if c := code(2); c != 0 {
 		t.Errorf("another user gets %v", c)
 	}
-	r.LetGo(User{1, 1}, part)
+	r.ReleaseMemory(User{1, 1}, part)
 	if c := code(1); c != 0 {
 		t.Errorf("a user whose request was answered gets %v", c)
 	}
 	held := 5
-	for u := uint64(3); held < MaxHeld/part; u++ {
+	for u := uint64(3); held < MaxInFlightBytes/part; u++ {
 		if c := code(u); c != 0 {
 			t.Fatalf("while %d parts are held, user %d gets %v", held, u, c)
 		}
@@ -153,12 +153,12 @@ func TestMemoryOfRequestsIsBoundedPerUserAndInTotal(t *testing.T) {
 	if c := code(1000); c != entity.Overloaded {
 		t.Errorf("above the limit for all users, a user gets %v, want overloaded", c)
 	}
-	for u := range r.held.users {
-		for user, bytes := range r.held.users[u].bytes {
-			r.LetGo(user, bytes)
+	for u := range r.memory.users {
+		for user, bytes := range r.memory.users[u].bytes {
+			r.ReleaseMemory(user, bytes)
 		}
 	}
-	if all := r.held.all.Load(); all != 0 {
+	if all := r.memory.all.Load(); all != 0 {
 		t.Errorf("%d bytes are still counted after all requests ended", all)
 	}
 }
@@ -173,9 +173,9 @@ func TestAnExpensiveRequestDelaysTheNext(t *testing.T) {
 		rows, bytes int
 		wait        time.Duration
 	}{
-		{rowsOfToken - 1, bytesOfToken - 1, 0},           // The first and the second of three tokens.
-		{rowsOfToken, 2 * bytesOfToken, 3 * time.Second}, // The third token, and a debt of two.
-		{1 << 40, 0, maxDebt},                            // The debt is bounded.
+		{rowsPerToken - 1, bytesPerToken - 1, 0},           // The first and the second of three tokens.
+		{rowsPerToken, 2 * bytesPerToken, 3 * time.Second}, // The third token, and a debt of two.
+		{1 << 40, 0, maxDebt},                              // The debt is bounded.
 	} {
 		l.Take(User{1, 1}, p, start)
 		l.Charge(User{1, 1}, p, entity.Result{Rows: c.rows, Bytes: c.bytes}, now)

@@ -31,9 +31,9 @@ func UserOf(c entity.Caller) User {
 // These are in the number of a User that stands for their commands, and for their searches.
 const commandBit, searchBit = 1 << 61, 1 << 60
 
-// Calling returns whose bucket pays for a method, which may be nil. A person's commands have their own: what their app has to read
+// ForMethod returns whose bucket pays for a method, which may be nil. A person's commands have their own: what their app has to read
 // depends on others, and must not keep them from writing, leaving or blocking. So have their searches, which would keep them from reading.
-func (u User) Calling(m *entity.Method) User {
+func (u User) ForMethod(m *entity.Method) User {
 	switch {
 	case m == nil || u.Number&keyBit != 0:
 	case !m.ReadOnly():
@@ -81,23 +81,23 @@ func (r *Requests) TakeForLink(maker entity.Caller, file string, p *entity.Polic
 // CalendarsOf identifies all programs that fetch a calendar of the caller's user.
 func CalendarsOf(c entity.Caller) User { return asDevice(c, "calendar programs") }
 
-// A request costs one token, plus one for every rowsOfToken rows or bytesOfToken bytes
+// A request costs one token, plus one for every rowsPerToken rows or bytesPerToken bytes
 // that it reads or writes, whichever is more. Sending a message or reading a page of
 // history costs one token. Requests that look at hundreds of conversations cost more:
 // 2,000 rows take about a millisecond.
 const (
-	rowsOfToken  = 2000
-	bytesOfToken = 1 << 20
+	rowsPerToken  = 2000
+	bytesPerToken = 1 << 20
 
-	// What stays or makes work for others costs more: a token for every writtenOfToken bytes that are
-	// written, or effectsOfToken events and tells. One message has less of both; forwarding a
+	// What stays or makes work for others costs more: a token for every writtenPerToken bytes that are
+	// written, or effectsPerToken events and tells. One message has less of both; forwarding a
 	// hundred costs at least 25 tokens more.
-	writtenOfToken = 64 << 10
-	effectsOfToken = 4
+	writtenPerToken = 64 << 10
+	effectsPerToken = 4
 
-	// Work that neither reads nor writes is charged by the clock: a token for every timeOfToken of a request that has held a worker
+	// Work that neither reads nor writes is charged by the clock: a token for every timePerToken of a request that has held a worker
 	// for longer than freeTime. A busy machine also holds up harmless requests, but seldom for so long.
-	timeOfToken, freeTime = 5 * time.Millisecond, 50 * time.Millisecond
+	timePerToken, freeTime = 5 * time.Millisecond, 50 * time.Millisecond
 
 	// maxDebt is the longest time that a user has to wait because of earlier expensive
 	// requests. The cost of a request is counted after it has run.
@@ -107,13 +107,13 @@ const (
 // Requests limits each user to their tenant's request rate with a token bucket, over all of
 // their connections and all protocols. It is safe for concurrent use.
 type Requests struct {
-	buckets, guesses, hidden, files Buckets[User]
-	held                            held
+	buckets, lookups, hidden, files Buckets[User]
+	memory                          memoryUsage
 }
 
 // NewRequests returns Requests without any users.
 func NewRequests() *Requests {
-	return &Requests{buckets: NewBuckets[User](), guesses: NewBuckets[User](), hidden: NewBuckets[User](), files: NewBuckets[User]()}
+	return &Requests{buckets: NewBuckets[User](), lookups: NewBuckets[User](), hidden: NewBuckets[User](), files: NewBuckets[User]()}
 }
 
 // Take takes one token from a user's bucket. If the bucket is empty, it returns how
@@ -122,19 +122,19 @@ func (r *Requests) Take(u User, p *entity.Policy, now time.Time) (wait time.Dura
 	return r.buckets.Take(u, rateOf(u, p), now)
 }
 
-// guessesAtOnce is the number of minutes whose lookups can be made together: a search asks at each pause of typing.
-const guessesAtOnce = 3
+// lookupBurstMinutes is the number of minutes whose lookups can be made together: a search asks at each pause of typing.
+const lookupBurstMinutes = 3
 
-var errGuesses = entity.Errorf(entity.Exhausted, "you have looked for many names; wait a few seconds")
+var errTooManyLookups = entity.Errorf(entity.Exhausted, "you have looked for many names; wait a few seconds")
 
-// Guess counts a call that tries a username, or refuses it. A server key acts for many people, and has only its own limit.
-func (r *Requests) Guess(c *entity.Call, p *entity.Policy, now func() time.Time) *entity.Error {
+// TakeLookup counts a call that tries a username, or refuses it. A server key acts for many people, and has only its own limit.
+func (r *Requests) TakeLookup(c *entity.Call, p *entity.Policy, now func() time.Time) *entity.Error {
 	if !c.ProbesUsername() || c.Caller.Key() != "" {
 		return nil
 	}
-	rate := Per(guessesPerMinute.Of(p), time.Minute)
-	if rate.Burst *= guessesAtOnce; r.guesses.Take(UserOf(c.Caller), rate, now()) > 0 {
-		return errGuesses
+	rate := Per(lookupsPerMinute.Of(p), time.Minute)
+	if rate.Burst *= lookupBurstMinutes; r.lookups.Take(UserOf(c.Caller), rate, now()) > 0 {
+		return errTooManyLookups
 	}
 	return nil
 }
@@ -142,12 +142,12 @@ func (r *Requests) Guess(c *entity.Call, p *entity.Policy, now func() time.Time)
 // Charge takes the tokens that a request costs in addition to its first one. Call it after
 // the request has run. The bucket may go into debt, which delays the user's next requests.
 func (r *Requests) Charge(u User, p *entity.Policy, done entity.Result, now func() time.Time) {
-	more := max(done.Rows/rowsOfToken, done.Bytes/bytesOfToken, done.Written/writtenOfToken, done.Effects/effectsOfToken)
+	more := max(done.Rows/rowsPerToken, done.Bytes/bytesPerToken, done.Written/writtenPerToken, done.Effects/effectsPerToken)
 	if done.Took > freeTime {
-		more = max(more, int((done.Took-freeTime)/timeOfToken))
+		more = max(more, int((done.Took-freeTime)/timePerToken))
 	}
 	if more > 0 {
-		r.buckets.Owe(u, rateOf(u, p), more, now())
+		r.buckets.Charge(u, rateOf(u, p), more, now())
 	}
 }
 
@@ -155,9 +155,9 @@ func (r *Requests) Charge(u User, p *entity.Policy, done entity.Result, now func
 // A thousand of the longest posts take a tenth of a second.
 var hiddenRate = Rate{time.Millisecond, 5000}
 
-// PassHidden counts such events, and returns how long the session must wait before it reads on.
-func (r *Requests) PassHidden(u User, events int, now time.Time) (wait time.Duration) {
-	return r.hidden.Owe(u, hiddenRate, events, now)
+// ChargeHidden counts such events, and returns how long the session must wait before it reads on.
+func (r *Requests) ChargeHidden(u User, events int, now time.Time) (wait time.Duration) {
+	return r.hidden.Charge(u, hiddenRate, events, now)
 }
 
 // PerMinute returns how many requests a user or a server key may make; 0: any number.

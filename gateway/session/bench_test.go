@@ -13,11 +13,11 @@ import (
 	"kith/gateway/wire"
 )
 
-// sink is a connection whose socket accepts everything and stores nothing.
-type sink struct{}
+// discardConn is a connection whose socket accepts everything and stores nothing.
+type discardConn struct{}
 
-func (sink) Dirty()           {}
-func (sink) Write([]byte) int { return 0 }
+func (discardConn) Dirty()           {}
+func (discardConn) Write([]byte) int { return 0 }
 
 // BenchmarkPublished measures the cost of one message for each of 1,000 sessions that
 // receive it, because it names them or because they watch the conversation. It includes
@@ -25,8 +25,8 @@ func (sink) Write([]byte) int { return 0 }
 func BenchmarkPublished(b *testing.B) {
 	for _, large := range []bool{false, true} {
 		b.Run(fmt.Sprint("watchers=", large), func(b *testing.B) {
-			w := newWorld(b)
-			ref, all := w.audience(1000)
+			fx := newFixture(b)
+			ref, all := fx.audience(1000)
 			audience := &entity.Audience{Subscribers: large}
 			if !large {
 				for _, s := range all {
@@ -41,7 +41,7 @@ func BenchmarkPublished(b *testing.B) {
 				seq++
 				e := event(ref, seq, body)
 				e.Audience = audience
-				w.hub.Published(e)
+				fx.hub.Published(e)
 				for _, s := range all {
 					s.Flush()
 				}
@@ -56,16 +56,16 @@ func BenchmarkPublished(b *testing.B) {
 
 // audience connects sessions of different users that all have the channel of one
 // conversation.
-func (w *world) audience(sessions int) (ref entity.Ref, all []*Session) {
-	ref = w.conversation(5, 1)
+func (fx *fixture) audience(sessions int) (ref entity.Ref, all []*Session) {
+	ref = fx.conversation(5, 1)
 	for i := range sessions {
 		user := fmt.Sprint("user", i)
-		w.log(ref).reach[user] = entity.FullScope.Intervals
-		s := w.hub.Open(sink{}, wire.Protobuf)
-		l := &line{w: w, protocol: wire.Protobuf, session: s, window: -1}
-		s.conn = sink{}
-		l.send(l.connectCommand(user, "c:5@1"))
-		w.settle()
+		fx.log(ref).reach[user] = entity.FullScope.Intervals
+		s := fx.hub.Open(discardConn{}, wire.Protobuf)
+		fc := &fakeConn{fx: fx, protocol: wire.Protobuf, session: s, window: -1}
+		s.conn = discardConn{}
+		fc.send(fc.connectCommand(user, "c:5@1"))
+		fx.settle()
 		s.Flush()
 		all = append(all, s)
 	}
@@ -75,10 +75,10 @@ func (w *world) audience(sessions int) (ref entity.Ref, all []*Session) {
 // BenchmarkSearch measures the search of 10,000 sessions for a channel, when a
 // conversation has its first event for watchers.
 func BenchmarkSearch(b *testing.B) {
-	w := newWorld(b)
-	w.audience(10_000)
+	fx := newFixture(b)
+	fx.audience(10_000)
 	for b.Loop() {
-		w.hub.search(entity.Conversation(1, 6))
+		fx.hub.buildIndex(entity.Conversation(1, 6))
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/10_000, "ns/session")
 }
@@ -88,10 +88,10 @@ func BenchmarkSearch(b *testing.B) {
 func BenchmarkReceive(b *testing.B) {
 	for _, p := range []wire.Protocol{wire.JSON, wire.Protobuf} {
 		b.Run(p.String(), func(b *testing.B) {
-			w := newWorld(b)
-			l := w.open(p)
-			l.connect("ann")
-			l.session.conn = sink{}
+			fx := newFixture(b)
+			fc := fx.open(p)
+			fc.connect("ann")
+			fc.session.conn = discardConn{}
 			cmd := &protocol.Command{Id: 7, Rpc: &protocol.RPCRequest{
 				Method: "Messages.Send",
 				Data:   []byte(`{"conversation_id":5,"request_id":"0123456789","content":{"text":{"text":"See you at eight?"}}}`),
@@ -105,10 +105,10 @@ func BenchmarkReceive(b *testing.B) {
 			}
 			b.ReportAllocs()
 			for b.Loop() {
-				l.session.Receive(message)
-				w.settle()
-				w.calls = w.calls[:0]
-				l.session.Flush()
+				fc.session.Receive(message)
+				fx.settle()
+				fx.calls = fx.calls[:0]
+				fc.session.Flush()
 			}
 		})
 	}
@@ -118,19 +118,19 @@ func BenchmarkReceive(b *testing.B) {
 // 50 people each, and the time in which one change is recorded while events are published.
 func BenchmarkFollow(b *testing.B) {
 	const users, each = 1000, 50
-	n := newNeighbourhood(b)
-	var all []*line
+	n := newCardFixture(b)
+	var all []*fakeConn
 	for i := range users {
 		all = append(all, n.signedIn(fmt.Sprint("user", i)))
 	}
 	before := heap()
-	for i, l := range all {
+	for i, fc := range all {
 		for j := range each {
-			l.send(l.watchCommand(fmt.Sprint("p:user", (i+j+1)%users)))
+			fc.send(fc.watchCommand(fmt.Sprint("p:user", (i+j+1)%users)))
 		}
 		n.settle()
-		l.got()
-		l.watches = nil
+		fc.got()
+		fc.watches = nil
 	}
 	n.calls, n.asked = nil, nil
 	size := heap() - before

@@ -18,132 +18,132 @@ import (
 // sends the card to the client if it has changed. So the rules are applied to every card, and a
 // change of them reaches those who are looking.
 //
-// Changes only mark what has to be asked. Rounds ask, at most one per roundEvery, and never on an
+// Changes only mark what has to be asked. Rounds ask, at most one per roundInterval, and never on an
 // event loop or while events are published.
 
 const (
 	personChannel = "p:"
 	peopleMethod  = "People.Get"
 
-	// roundEvery is the shortest time between two questions about the same person for the same
+	// roundInterval is the shortest time between two questions about the same person for the same
 	// follower, except for new subscriptions. Half a second, so that a change of privacy takes
 	// effect within one.
-	roundEvery = 500 * time.Millisecond
-	// maxFollowers bounds the followers of one person, because each change costs a question for
+	roundInterval = 500 * time.Millisecond
+	// maxViewers bounds the followers of one person, because each change costs a question for
 	// each of them. Others use People.Get. 1,000 take about 20 ms of CPU time.
-	maxFollowers = 1000
-	// maxFollows bounds the memory for all followers to about 100 MB.
-	maxFollows = 1 << 19
+	maxViewers = 1000
+	// maxCardSubscriptions bounds the memory for all followers to about 100 MB.
+	maxCardSubscriptions = 1 << 19
 	// maxFollowedWhenBusy applies to each user while half of these are taken, so that a few accounts cannot take the rest. 100: a screen.
 	maxFollowedWhenBusy = 100
-	// maxAsking bounds the questions in progress, except those for new subscriptions. The host
+	// maxCardQueries bounds the questions in progress, except those for new subscriptions. The host
 	// answers them in turns with those of clients, and a storm of changes must not fill its lines.
-	maxAsking = 8
-	// maxAskedInRound bounds those of one follower, who is not charged for them. 20: the cards of a thousand people, or of twenty groups.
-	maxAskedInRound = 20
+	maxCardQueries = 8
+	// maxQueriesPerRound bounds those of one follower, who is not charged for them. 20: the cards of a thousand people, or of twenty groups.
+	maxQueriesPerRound = 20
 )
 
-// people knows who follows whom.
-type people struct {
+// cardTracker knows who follows whom.
+type cardTracker struct {
 	method *entity.Method // People.Get; nil: no feature has cards
 	seed   maphash.Seed
 	count  atomic.Int64 // all follows; while it is 0, nobody has to lock mu
 	next   atomic.Int64 // the next round does not begin before this, in Unix milliseconds
 
-	mu        sync.Mutex // guards the fields below and those of followers; held for less than 0.1 ms
-	followers map[userKey]*viewer
-	of        map[userKey][]*follow // by the person who is followed
-	changed   map[userKey]struct{}  // people whose log or presence has changed since the last round
-	queue     []*viewer             // who has stale cards
-	resting   []*viewer             // who of them has to wait for the next round
-	rounds    int                   // that have begun
-	asking    int                   // questions in progress for which no client waits
-	overload  bool                  // the backend refuses questions in this round
+	mu       sync.Mutex // guards the fields below and those of followers; held for less than 0.1 ms
+	viewers  map[userKey]*viewer
+	of       map[userKey][]*cardSubscription // by the person who is followed
+	changed  map[userKey]struct{}            // people whose log or presence has changed since the last round
+	queue    []*viewer                       // who has stale cards
+	deferred []*viewer                       // who of them has to wait for the next round
+	rounds   int                             // that have begun
+	inFlight int                             // questions in progress for which no client waits
+	overload bool                            // the backend refuses questions in this round
 }
 
 // A viewer is a user who follows people, on any of their devices.
 type viewer struct {
-	caller  entity.Caller
-	follows map[uint64]*follow // by the number of the person
-	stale   []*follow          // whose cards have to be asked for
-	waiting int                // subscribe commands without a reply
-	asking  bool               // a question is in progress
-	queued  bool               // people.queue or people.resting has it
-	round   int                // of their latest question from the queue
-	asked   int                // such questions in that round
+	caller   entity.Caller
+	follows  map[uint64]*cardSubscription // by the number of the person
+	stale    []*cardSubscription          // whose cards have to be asked for
+	waiting  int                          // subscribe commands without a reply
+	inFlight bool                         // a question is in progress
+	queued   bool                         // people.queue or people.resting has it
+	round    int                          // of their latest question from the queue
+	asked    int                          // such questions in that round
 }
 
-// A follow is one person whom a follower follows.
-type follow struct {
+// A cardSubscription is one person whom a follower follows.
+type cardSubscription struct {
 	by       *viewer
-	user     string     // id of the person
-	via      uint64     // the group in which both may be acquainted, or 0
-	card     uint64     // hash of the latest card
-	sessions []*Session // of the follower, which receive the card
-	waiting  []waiting  // subscribe commands without a reply; one for each session at most
-	stale    bool       // by.stale has it
+	user     string             // id of the person
+	via      uint64             // the group in which both may be acquainted, or 0
+	card     uint64             // hash of the latest card
+	sessions []*Session         // of the follower, which receive the card
+	waiting  []pendingSubscribe // subscribe commands without a reply; one for each session at most
+	stale    bool               // by.stale has it
 }
 
-func (f *follow) person() userKey {
+func (f *cardSubscription) person() userKey {
 	t := f.by.caller.Tenant
 	return userKey{t, entity.UserNumber(t, f.user)}
 }
 
-// A waiting is a subscribe command that is answered with the card.
-type waiting struct {
+// A pendingSubscribe is a subscribe command that is answered with the card.
+type pendingSubscribe struct {
 	session   *Session
 	id        uint32 // of the command
 	recovered bool   // the client asked to recover
 }
 
-func (p *people) init(r *entity.Registry) error {
-	p.seed = maphash.MakeSeed()
-	p.followers, p.of, p.changed = map[userKey]*viewer{}, map[userKey][]*follow{}, map[userKey]struct{}{}
+func (t *cardTracker) init(r *entity.Registry) error {
+	t.seed = maphash.MakeSeed()
+	t.viewers, t.of, t.changed = map[userKey]*viewer{}, map[userKey][]*cardSubscription{}, map[userKey]struct{}{}
 	if ref, _ := r.ParseChannel(1, personChannel); ref.Kind != pb.Kind_KIND_UNSPECIFIED {
 		return errors.New("the channels " + personChannel + " are those of people; a kind must have another prefix")
 	}
-	if p.method = r.ByName(peopleMethod); p.method == nil {
+	if t.method = r.ByName(peopleMethod); t.method == nil {
 		return nil
 	}
-	if _, ok := p.method.New().(*pb.GetPeopleRequest); !ok {
+	if _, ok := t.method.New().(*pb.GetPeopleRequest); !ok {
 		return errors.New(peopleMethod + " does not take a GetPeopleRequest")
 	}
 	return nil
 }
 
 var (
-	errFollows     = entity.Errorf(entity.Conflict, "this session already has the channel")
-	errTooMany     = entity.Errorf(entity.Exhausted, "you follow too many people; unsubscribe from some first")
-	errTooPopular  = entity.Errorf(entity.TooLarge, "too many people follow this person; use People.Get when you need the card")
-	errFollowsFull = entity.Errorf(entity.Overloaded, "the server has no room for more subscriptions to people; try again later")
+	errAlreadySubscribed = entity.Errorf(entity.Conflict, "this session already has the channel")
+	errTooMany           = entity.Errorf(entity.Exhausted, "you follow too many people; unsubscribe from some first")
+	errTooPopular        = entity.Errorf(entity.TooLarge, "too many people follow this person; use People.Get when you need the card")
+	errFollowsFull       = entity.Errorf(entity.Overloaded, "the server has no room for more subscriptions to people; try again later")
 )
 
 // add records that a session follows a person. The caller holds the session's mu, so that the
 // session cannot end meanwhile.
-func (p *people) add(w waiting, user string, via uint64) (*viewer, *entity.Error) {
+func (t *cardTracker) add(w pendingSubscribe, user string, via uint64) (*viewer, *entity.Error) {
 	me, person := keyOf(w.session.caller), userKey{w.session.caller.Tenant, entity.UserNumber(w.session.caller.Tenant, user)}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	by := p.followers[me]
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	by := t.viewers[me]
 	if by == nil {
-		by = &viewer{caller: w.session.caller, follows: map[uint64]*follow{}}
+		by = &viewer{caller: w.session.caller, follows: map[uint64]*cardSubscription{}}
 	}
 	f := by.follows[person.number]
 	switch {
 	case f != nil && slices.Contains(f.sessions, w.session):
-		return nil, errFollows
+		return nil, errAlreadySubscribed
 	case f != nil:
 	case len(by.follows) >= MaxFollowed.Of(w.session.policy):
 		return nil, errTooMany
-	case len(p.of[person]) >= maxFollowers:
+	case len(t.of[person]) >= maxViewers:
 		return nil, errTooPopular
-	case p.count.Load() >= maxFollows, p.count.Load() >= maxFollows/2 && len(by.follows) >= maxFollowedWhenBusy:
+	case t.count.Load() >= maxCardSubscriptions, t.count.Load() >= maxCardSubscriptions/2 && len(by.follows) >= maxFollowedWhenBusy:
 		return nil, errFollowsFull
 	default:
-		f = &follow{by: by, user: user}
-		p.followers[me], by.follows[person.number] = by, f
-		p.of[person] = append(p.of[person], f)
-		p.count.Add(1)
+		f = &cardSubscription{by: by, user: user}
+		t.viewers[me], by.follows[person.number] = by, f
+		t.of[person] = append(t.of[person], f)
+		t.count.Add(1)
 	}
 	if via != 0 {
 		f.via = via
@@ -156,7 +156,7 @@ func (p *people) add(w waiting, user string, via uint64) (*viewer, *entity.Error
 }
 
 // mark records that the card has to be asked for. The caller holds mu.
-func (f *follow) mark() {
+func (f *cardSubscription) mark() {
 	if !f.stale {
 		f.stale = true
 		f.by.stale = append(f.by.stale, f)
@@ -165,92 +165,92 @@ func (f *follow) mark() {
 
 // busy reports whether a question for a user is in progress. New subscriptions then share the
 // next one.
-func (p *people) busy(k userKey) bool {
-	if p.count.Load() == 0 {
+func (t *cardTracker) busy(k userKey) bool {
+	if t.count.Load() == 0 {
 		return false
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	by := p.followers[k]
-	return by != nil && by.asking
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	by := t.viewers[k]
+	return by != nil && by.inFlight
 }
 
 // leave ends everything that a session follows. The caller holds the session's mu.
-func (p *people) leave(s *Session) {
-	if p.count.Load() == 0 {
+func (t *cardTracker) leave(s *Session) {
+	if t.count.Load() == 0 {
 		return // The usual case.
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if by := p.followers[keyOf(s.caller)]; by != nil {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if by := t.viewers[keyOf(s.caller)]; by != nil {
 		for _, f := range by.follows {
-			p.part(s, f)
+			t.removeSession(s, f)
 		}
 	}
 }
 
 // unfollow ends a session's subscription to one person. It returns the ids of subscribe commands
 // that have no reply yet. The caller holds the session's mu.
-func (p *people) unfollow(s *Session, user string) (waits []uint32) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if by := p.followers[keyOf(s.caller)]; by != nil {
+func (t *cardTracker) unfollow(s *Session, user string) (waits []uint32) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if by := t.viewers[keyOf(s.caller)]; by != nil {
 		if f := by.follows[entity.UserNumber(s.caller.Tenant, user)]; f != nil && f.user == user {
-			return p.part(s, f)
+			return t.removeSession(s, f)
 		}
 	}
 	return nil
 }
 
-// part removes a session from a follow. The caller holds mu.
-func (p *people) part(s *Session, f *follow) (waits []uint32) {
+// removeSession removes a session from a follow. The caller holds mu.
+func (t *cardTracker) removeSession(s *Session, f *cardSubscription) (waits []uint32) {
 	i := slices.Index(f.sessions, s)
 	if i < 0 {
 		return nil
 	}
-	if j := slices.IndexFunc(f.waiting, func(w waiting) bool { return w.session == s }); j >= 0 {
+	if j := slices.IndexFunc(f.waiting, func(w pendingSubscribe) bool { return w.session == s }); j >= 0 {
 		waits = []uint32{f.waiting[j].id}
 		f.waiting = slices.Delete(f.waiting, j, j+1)
 		f.by.waiting--
 	}
 	if f.sessions = slices.Delete(f.sessions, i, i+1); len(f.sessions) == 0 {
-		p.drop(f)
+		t.drop(f)
 	}
 	return waits
 }
 
 // drop removes a follow without sessions. The caller holds mu.
-func (p *people) drop(f *follow) {
+func (t *cardTracker) drop(f *cardSubscription) {
 	person := f.person()
 	delete(f.by.follows, person.number)
 	if len(f.by.follows) == 0 {
-		delete(p.followers, keyOf(f.by.caller))
+		delete(t.viewers, keyOf(f.by.caller))
 	}
-	all := p.of[person]
+	all := t.of[person]
 	i, last := slices.Index(all, f), len(all)-1
 	all[i], all[last] = all[last], nil
-	if p.of[person] = all[:last]; last == 0 {
-		delete(p.of, person)
+	if t.of[person] = all[:last]; last == 0 {
+		delete(t.of, person)
 	}
-	p.count.Add(-1)
+	t.count.Add(-1)
 }
 
-// note records that something has changed about a user: what others see of them, or whom they
+// markChanged records that something has changed about a user: what others see of them, or whom they
 // see. It is called while events are published, so it does nothing else.
-func (p *people) note(k userKey) {
-	if p.count.Load() == 0 {
+func (t *cardTracker) markChanged(k userKey) {
+	if t.count.Load() == 0 {
 		return
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.followers[k] != nil || p.of[k] != nil {
-		p.changed[k] = struct{}{}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.viewers[k] != nil || t.of[k] != nil {
+		t.changed[k] = struct{}{}
 	}
 }
 
-// notes reports whether an event of a user's log may change a card. Features need not say it:
+// affectsCard reports whether an event of a user's log may change a card. Features need not say it:
 // only these frequent events certainly do not.
-func notes(e *entity.Event) bool {
+func affectsCard(e *entity.Event) bool {
 	switch e.Body.(type) {
 	case *pb.DialogChanged, *pb.MessagesHidden, *pb.Mentioned, *pb.ActivityChanged, *pb.FavouritesChanged:
 		return false
@@ -259,59 +259,59 @@ func notes(e *entity.Event) bool {
 }
 
 // round marks the cards that may have changed since the last round.
-func (p *people) round(now time.Time) (begun bool) {
-	if p.count.Load() == 0 || now.UnixMilli() < p.next.Load() {
+func (t *cardTracker) round(now time.Time) (begun bool) {
+	if t.count.Load() == 0 || now.UnixMilli() < t.next.Load() {
 		return false
 	}
-	p.next.Store(now.Add(roundEvery).UnixMilli())
-	p.mu.Lock()
-	changed := p.changed
-	p.changed, p.overload = map[userKey]struct{}{}, false
-	p.queue, p.resting, p.rounds = append(p.queue, p.resting...), nil, p.rounds+1
-	p.mu.Unlock()
+	t.next.Store(now.Add(roundInterval).UnixMilli())
+	t.mu.Lock()
+	changed := t.changed
+	t.changed, t.overload = map[userKey]struct{}{}, false
+	t.queue, t.deferred, t.rounds = append(t.queue, t.deferred...), nil, t.rounds+1
+	t.mu.Unlock()
 	for k := range changed {
-		p.markAll(k) // One at a time, so that nobody waits long for mu.
+		t.markAll(k) // One at a time, so that nobody waits long for mu.
 	}
 	return true
 }
 
-func (p *people) markAll(k userKey) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, f := range p.of[k] {
+func (t *cardTracker) markAll(k userKey) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, f := range t.of[k] {
 		f.mark()
-		p.enqueue(f.by)
+		t.enqueue(f.by)
 	}
-	if by := p.followers[k]; by != nil {
+	if by := t.viewers[k]; by != nil {
 		for _, f := range by.follows {
 			f.mark()
 		}
-		p.enqueue(by)
+		t.enqueue(by)
 	}
 }
 
 // enqueue adds a follower to the queue. The caller holds mu.
-func (p *people) enqueue(by *viewer) {
+func (t *cardTracker) enqueue(by *viewer) {
 	if !by.queued {
 		by.queued = true
-		p.queue = append(p.queue, by)
+		t.queue = append(t.queue, by)
 	}
 }
 
-// A question asks for the cards of some people whom a user follows.
-type question struct {
+// A cardQuery asks for the cards of some people whom a user follows.
+type cardQuery struct {
 	by        *viewer
-	follows   []*follow
+	follows   []*cardSubscription
 	requested bool // a client waits for it
 }
 
 // begin returns the next question for a follower, unless one is in progress. All of its people
 // have the same group. While a client waits, it has only those whom clients wait for. The caller holds mu.
-func (p *people) begin(by *viewer) (q question, ok bool) {
-	if by.asking || len(by.stale) == 0 {
-		return question{}, false
+func (t *cardTracker) begin(by *viewer) (q cardQuery, ok bool) {
+	if by.inFlight || len(by.stale) == 0 {
+		return cardQuery{}, false
 	}
-	by.stale = slices.DeleteFunc(by.stale, func(f *follow) bool {
+	by.stale = slices.DeleteFunc(by.stale, func(f *cardSubscription) bool {
 		switch {
 		case len(f.sessions) == 0: // Nobody needs it any more.
 		case by.waiting > 0 && len(f.waiting) == 0: // The others have their pace.
@@ -328,43 +328,43 @@ func (p *people) begin(by *viewer) (q question, ok bool) {
 		by.stale = nil
 	}
 	if len(q.follows) == 0 {
-		return question{}, false
+		return cardQuery{}, false
 	}
-	q.by, q.requested, by.asking = by, by.waiting > 0, true
+	q.by, q.requested, by.inFlight = by, by.waiting > 0, true
 	if !q.requested {
-		p.asking++
+		t.inFlight++
 	}
 	return q, true
 }
 
 // dequeue returns the next question of the queue, if another one may be in progress.
-func (p *people) dequeue() (q question, ok bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for p.asking < maxAsking && !p.overload && len(p.queue) > 0 {
-		by := p.queue[0]
-		p.queue[0] = nil
-		p.queue = p.queue[1:]
-		if by.round != p.rounds {
-			by.round, by.asked = p.rounds, 0
+func (t *cardTracker) dequeue() (q cardQuery, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for t.inFlight < maxCardQueries && !t.overload && len(t.queue) > 0 {
+		by := t.queue[0]
+		t.queue[0] = nil
+		t.queue = t.queue[1:]
+		if by.round != t.rounds {
+			by.round, by.asked = t.rounds, 0
 		}
-		if by.asked == maxAskedInRound {
-			p.resting = append(p.resting, by)
+		if by.asked == maxQueriesPerRound {
+			t.deferred = append(t.deferred, by)
 			continue
 		}
 		by.queued = false
-		if q, ok = p.begin(by); ok {
+		if q, ok = t.begin(by); ok {
 			by.asked++
 			return q, true
 		} // Otherwise a question is in progress, and the next one follows it.
 	}
-	return question{}, false
+	return cardQuery{}, false
 }
 
-// sum returns a hash of a card. It does not depend on how long ago somebody was last there if the
+// hash returns a hash of a card. It does not depend on how long ago somebody was last there if the
 // card says that only roughly: otherwise a publication would show when they come back. Nor does it
 // while they are online: that time is stored a moment after they have come, and is no news.
-func (p *people) sum(card *pb.PersonItem) uint64 {
+func (t *cardTracker) hash(card *pb.PersonItem) uint64 {
 	switch {
 	case card.GetPresence().GetRoughly() != pb.Roughly_ROUGHLY_UNSPECIFIED:
 		card = card.CloneVT()
@@ -377,14 +377,14 @@ func (p *people) sum(card *pb.PersonItem) uint64 {
 	if err != nil {
 		return 0 // The reply could not be encoded either.
 	}
-	return maphash.Bytes(p.seed, b)
+	return maphash.Bytes(t.seed, b)
 }
 
-// answered stores the hash of a person's card. It returns the commands that wait for the card and,
+// storeCard stores the hash of a person's card. It returns the commands that wait for the card and,
 // if it has changed, the other sessions that receive it.
-func (p *people) answered(f *follow, sum uint64, err *entity.Error) (waits []waiting, hears []*Session) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (t *cardTracker) storeCard(f *cardSubscription, sum uint64, err *entity.Error) (waits []pendingSubscribe, hears []*Session) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	waits, f.waiting = f.waiting, nil
 	f.by.waiting -= len(waits)
 	if err != nil {
@@ -396,7 +396,7 @@ func (p *people) answered(f *follow, sum uint64, err *entity.Error) (waits []wai
 	if f.card != sum {
 		f.card = sum
 		for _, s := range f.sessions {
-			if !slices.ContainsFunc(waits, func(w waiting) bool { return w.session == s }) {
+			if !slices.ContainsFunc(waits, func(w pendingSubscribe) bool { return w.session == s }) {
 				hears = append(hears, s)
 			}
 		}
@@ -404,29 +404,29 @@ func (p *people) answered(f *follow, sum uint64, err *entity.Error) (waits []wai
 	return waits, hears
 }
 
-// again makes the next round ask for a card that a session had no room for.
-func (p *people) again(f *follow) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+// retry makes the next round ask for a card that a session had no room for.
+func (t *cardTracker) retry(f *cardSubscription) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	f.card = 0
-	p.changed[f.person()] = struct{}{}
+	t.changed[f.person()] = struct{}{}
 }
 
 // end ends the question of a follower, and returns their next one if a client waits for it. Otherwise they go to the
 // end of the queue, so that a few with thousands of questions hold up nobody. After an overload, the next round continues.
-func (p *people) end(q question, err *entity.Error) (next question, ok bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (t *cardTracker) end(q cardQuery, err *entity.Error) (next cardQuery, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	by := q.by
-	if by.asking = false; !q.requested {
-		p.asking--
+	if by.inFlight = false; !q.requested {
+		t.inFlight--
 	}
 	overloaded := err != nil && err.Code.Temporary()
 	if by.waiting > 0 && !overloaded {
-		return p.begin(by)
+		return t.begin(by)
 	}
-	if p.overload = p.overload || overloaded; len(by.stale) > 0 {
-		p.enqueue(by)
+	if t.overload = t.overload || overloaded; len(by.stale) > 0 {
+		t.enqueue(by)
 	}
-	return question{}, false
+	return cardQuery{}, false
 }

@@ -11,8 +11,8 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// follow handles a subscribe command for the channel of a person. The reply has their card.
-func (s *Session) follow(id uint32, req *protocol.SubscribeRequest) {
+// subscribePerson handles a subscribe command for the channel of a person. The reply has their card.
+func (s *Session) subscribePerson(id uint32, req *protocol.SubscribeRequest) {
 	user := strings.TrimPrefix(req.Channel, personChannel)
 	var data struct {
 		ConversationID uint64 `json:"conversation_id"`
@@ -21,10 +21,10 @@ func (s *Session) follow(id uint32, req *protocol.SubscribeRequest) {
 	s.mu.Lock()
 	by, refusal := (*viewer)(nil), entity.Errorf(entity.Invalid, "a channel of a person is p:<user id>; data may be {\"conversation_id\": <number>}")
 	if entity.ValidUserID(user) && !invalid && s.state != closed {
-		by, refusal = s.hub.people.add(waiting{session: s, id: id, recovered: req.Recover}, user, data.ConversationID)
+		by, refusal = s.hub.people.add(pendingSubscribe{session: s, id: id, recovered: req.Recover}, user, data.ConversationID)
 	}
 	if refusal != nil {
-		if s.abused() { // Such commands may have cost nothing.
+		if s.countRefusal() { // Such commands may have cost nothing.
 			s.fail(id, refusal.Code.Wire(), refusal.Code.Temporary(), refusal.Msg)
 		}
 		s.unlock()
@@ -35,14 +35,14 @@ func (s *Session) follow(id uint32, req *protocol.SubscribeRequest) {
 	q, ok := s.hub.people.begin(by)
 	s.hub.people.mu.Unlock()
 	if ok {
-		s.hub.askPeople(q)
+		s.hub.queryCards(q)
 	}
 }
 
-// shares reports whether a command can share a question with others, so that it does not count
+// joinsCardQuery reports whether a command can share a question with others, so that it does not count
 // as a request: a client that has reconnected subscribes to everybody on its screen at once. When a
 // question is full, the next command counts again. The caller holds mu.
-func (s *Session) shares(cmd *protocol.Command) bool {
+func (s *Session) joinsCardQuery(cmd *protocol.Command) bool {
 	free := s.shared < entity.MaxPeople && strings.HasPrefix(cmd.GetSubscribe().GetChannel(), personChannel) && s.hub.people.busy(keyOf(s.caller))
 	if free {
 		s.shared++
@@ -57,28 +57,28 @@ func (h *Hub) tickPeople() {
 		if !ok {
 			return
 		}
-		h.askPeople(q)
+		h.queryCards(q)
 	}
 }
 
-// askPeople asks People.Get as the follower.
-func (h *Hub) askPeople(q question) {
+// queryCards asks People.Get as the follower.
+func (h *Hub) queryCards(q cardQuery) {
 	req := &pb.GetPeopleRequest{ConversationId: q.follows[0].via, UserIds: make([]string, len(q.follows))}
 	for i, f := range q.follows {
 		req.UserIds[i] = f.user
 	}
-	h.metrics.peopleAsked.Add(float64(len(q.follows)))
+	h.metrics.cardQueries.Add(float64(len(q.follows)))
 	caller := q.by.caller
 	h.backend.Submit(&entity.Call{Method: h.people.method, To: caller.Ref(), Caller: caller, Req: req}, func(r entity.Result) {
 		if q.requested {
 			h.Requests.Charge(ratelimit.UserOf(caller), h.backend.Policy(caller.Tenant), r, h.Now)
 		}
-		h.showPeople(q, r)
+		h.sendCards(q, r)
 	})
 }
 
-// showPeople sends the cards, and then asks the next question.
-func (h *Hub) showPeople(q question, r entity.Result) {
+// sendCards sends the cards, and then asks the next question.
+func (h *Hub) sendCards(q cardQuery, r entity.Result) {
 	defer h.flush()
 	var cards []*pb.PersonItem
 	if resp, ok := r.Reply.(*pb.GetPeopleResponse); ok {
@@ -89,26 +89,26 @@ func (h *Hub) showPeople(q question, r entity.Result) {
 		if len(cards) > 0 && cards[0].UserId == f.user { // The cards are in the order of the request.
 			card, cards = cards[0], cards[1:]
 		}
-		waits, hears := h.people.answered(f, h.people.sum(card), r.Err)
+		waits, hears := h.people.storeCard(f, h.people.hash(card), r.Err)
 		for _, w := range waits {
 			w.session.cardReply(w, card, r.Err)
 		}
 		for _, s := range hears {
 			if !s.cardPush(card) {
-				h.people.again(f)
+				h.people.retry(f)
 			}
 		}
 	}
 	if next, ok := h.people.end(q, r.Err); ok {
-		h.askPeople(next)
+		h.queryCards(next)
 		return
 	}
 	h.tickPeople()
 }
 
 // cardReply answers a subscribe command for a person.
-func (s *Session) cardReply(w waiting, card *pb.PersonItem, err *entity.Error) {
-	defer s.caught()
+func (s *Session) cardReply(w pendingSubscribe, card *pb.PersonItem, err *entity.Error) {
+	defer s.recoverPanic()
 	s.mu.Lock()
 	defer s.unlock()
 	if err != nil {
@@ -116,16 +116,16 @@ func (s *Session) cardReply(w waiting, card *pb.PersonItem, err *entity.Error) {
 		s.fail(w.id, err.Code.Wire(), err.Code.Temporary(), err.Msg)
 		return
 	}
-	s.reply(&protocol.Reply{Id: w.id, Subscribe: &protocol.SubscribeResult{Data: s.encoded(card), WasRecovering: w.recovered}})
+	s.reply(&protocol.Reply{Id: w.id, Subscribe: &protocol.SubscribeResult{Data: s.encodeCard(card), WasRecovering: w.recovered}})
 }
 
 // cardPush sends a card that has changed, and reports whether there was room.
 func (s *Session) cardPush(card *pb.PersonItem) (sent bool) {
-	defer s.caught()
+	defer s.recoverPanic()
 	s.mu.Lock()
 	defer s.unlock()
-	data := s.encoded(card)
-	if s.state != closed && !s.out.takesSignal(len(data)) {
+	data := s.encodeCard(card)
+	if s.state != closed && !s.out.acceptsSignal(len(data)) {
 		s.hub.metrics.signalsDropped.Inc()
 		return false
 	}
@@ -134,8 +134,8 @@ func (s *Session) cardPush(card *pb.PersonItem) (sent bool) {
 	return true
 }
 
-// encoded returns a card in the encoding that the client chose. The caller holds mu.
-func (s *Session) encoded(card *pb.PersonItem) []byte {
+// encodeCard returns a card in the encoding that the client chose. The caller holds mu.
+func (s *Session) encodeCard(card *pb.PersonItem) []byte {
 	b, err := s.dialect.Payload.Append(nil, card)
 	if err != nil {
 		panic("session: a card cannot be encoded: " + err.Error())

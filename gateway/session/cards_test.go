@@ -13,17 +13,17 @@ import (
 	"kith/gateway/wire"
 )
 
-// A neighbourhood is a world whose people have cards. By default, everybody sees whether others are online.
-type neighbourhood struct {
-	*world
+// A cardFixture is a world whose people have cards. By default, everybody sees whether others are online.
+type cardFixture struct {
+	*fixture
 	cards   map[string]*pb.PersonItem // nil: the person does not exist
 	blocked map[[2]string]bool        // person, viewer
 	refuse  *entity.Error
 	asked   []int // the number of people in each question
 }
 
-func newNeighbourhood(t testing.TB, configure ...func(*Config)) *neighbourhood {
-	n := &neighbourhood{world: newWorld(t, configure...), cards: map[string]*pb.PersonItem{}, blocked: map[[2]string]bool{}}
+func newCardFixture(t testing.TB, configure ...func(*Config)) *cardFixture {
+	n := &cardFixture{fixture: newFixture(t, configure...), cards: map[string]*pb.PersonItem{}, blocked: map[[2]string]bool{}}
 	for _, name := range []string{"ann", "bob", "cat"} {
 		n.cards[name] = &pb.PersonItem{UserId: name, FirstName: name}
 	}
@@ -53,26 +53,26 @@ func newNeighbourhood(t testing.TB, configure ...func(*Config)) *neighbourhood {
 }
 
 // round lets a round pass.
-func (n *neighbourhood) round() {
-	n.now = n.now.Add(roundEvery)
+func (n *cardFixture) round() {
+	n.now = n.now.Add(roundInterval)
 	n.hub.Tick(n.now)
 	n.settle()
 }
 
 // own emits an event in the log of a user.
-func (n *neighbourhood) own(user string, body entity.Message) {
+func (n *cardFixture) own(user string, body entity.Message) {
 	n.emit(entity.User(1, user), user, body)
 }
 
-func (n *neighbourhood) signedIn(user string) *line {
-	l := n.open(wire.JSON)
-	l.connect(user)
-	return l
+func (n *cardFixture) signedIn(user string) *fakeConn {
+	fc := n.open(wire.JSON)
+	fc.connect(user)
+	return fc
 }
 
 func TestFollowingAPerson(t *testing.T) {
 	t.Run("the reply has the card, and later ones come when it changes", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		expect(t, ann.watch("p:bob"), "following p:bob bob false")
 		bob := n.signedIn("bob")
@@ -99,28 +99,28 @@ func TestFollowingAPerson(t *testing.T) {
 		n.round()
 		expect(t, ann.got(), "card p:bob gone")
 		expect(t, ann.unwatch("p:bob"), "unsubscribed")
-		if n.hub.people.count.Load() != 0 || len(n.hub.people.of)+len(n.hub.people.followers) != 0 {
+		if n.hub.people.count.Load() != 0 || len(n.hub.people.of)+len(n.hub.people.viewers) != 0 {
 			t.Error("a subscription that has ended is still stored")
 		}
 	})
 	t.Run("both encodings are supported", func(t *testing.T) {
-		n := newNeighbourhood(t)
-		l := n.open(wire.Protobuf)
-		c := l.connectCommand("ann")
+		n := newCardFixture(t)
+		fc := n.open(wire.Protobuf)
+		c := fc.connectCommand("ann")
 		c.Connect.Data = []byte(`{"payload":"proto"}`)
-		l.send(c)
+		fc.send(c)
 		n.settle()
-		l.got()
-		expect(t, l.watch("p:bob"), "following p:bob bob false")
+		fc.got()
+		expect(t, fc.watch("p:bob"), "following p:bob bob false")
 		n.signedIn("bob")
 		n.round()
-		expect(t, l.got(), "card p:bob bob true")
+		expect(t, fc.got(), "card p:bob bob true")
 	})
 }
 
 // A card can be asked for between somebody's connect and the commit that says when they were last seen.
 func TestWhoComesIsAnnouncedOnce(t *testing.T) {
-	n := newNeighbourhood(t)
+	n := newCardFixture(t)
 	ann := n.signedIn("ann")
 	expect(t, ann.watch("p:bob"), "following p:bob bob false")
 	for lastSeen, want := range [][]string{{"card p:bob bob true"}, nil} {
@@ -133,7 +133,7 @@ func TestWhoComesIsAnnouncedOnce(t *testing.T) {
 
 func TestCardsAreAskedForAgain(t *testing.T) {
 	t.Run("a change in the log of the follower is asked for, too", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		ann.watch("p:bob")
 		n.blocked[[2]string{"bob", "ann"}] = true // Ann has left the group in which bob was acquainted with her.
@@ -142,7 +142,7 @@ func TestCardsAreAskedForAgain(t *testing.T) {
 		expect(t, ann.got(), "u:ann #2 DialogLeft", "card p:bob bob LONG_AGO")
 	})
 	t.Run("all devices of a user get the card, and the question is asked once", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		first, second := n.signedIn("ann"), n.signedIn("ann")
 		first.watch("p:bob")
 		expect(t, second.watch("p:bob"), "following p:bob bob false")
@@ -165,7 +165,7 @@ func TestCardsAreAskedForAgain(t *testing.T) {
 
 func TestFollowingTellsNoSecrets(t *testing.T) {
 	t.Run("somebody who was blocked gets the answer of a quiet person, and no sign when they come", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		n.blocked[[2]string{"bob", "ann"}] = true
 		n.cards["cat"].Presence = &pb.PersonPresence{Roughly: pb.Roughly_LONG_AGO}
 		ann := n.signedIn("ann")
@@ -178,7 +178,7 @@ func TestFollowingTellsNoSecrets(t *testing.T) {
 		expect(t, ann.got())
 	})
 	t.Run("a person who does not exist can be followed until they do", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		expect(t, ann.watch("p:dan"), "following p:dan gone")
 		n.cards["dan"] = &pb.PersonItem{UserId: "dan", FirstName: "dan"}
@@ -187,7 +187,7 @@ func TestFollowingTellsNoSecrets(t *testing.T) {
 		expect(t, ann.got(), "card p:dan dan true")
 	})
 	t.Run("tenants do not meet", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		ann.watch("p:bob")
 		n.asked = nil
@@ -201,7 +201,7 @@ func TestFollowingTellsNoSecrets(t *testing.T) {
 
 func TestSubscribingToPeople(t *testing.T) {
 	t.Run("after a reconnect the latest card comes, whatever the client asks to recover", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		ann.watch("p:bob")
 		ann.session.Closed()
@@ -212,7 +212,7 @@ func TestSubscribingToPeople(t *testing.T) {
 		expect(t, ann.watch("p:bob@7/zz"), "following p:bob bob true")
 	})
 	t.Run("people are asked for together, which counts as one request", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		var all []*protocol.Command
 		for i := range 250 { // More than the requests that are allowed at once.
@@ -228,7 +228,7 @@ func TestSubscribingToPeople(t *testing.T) {
 		}
 	})
 	t.Run("refusals", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		expect(t, ann.watch("p:"), "refused p: 107")
 		expect(t, ann.watch("p:a b"), "refused p:a b 107")
@@ -248,12 +248,12 @@ func TestSubscribingToPeople(t *testing.T) {
 		expect(t, ann.got())
 	})
 	t.Run("a user follows a limited number of people, and a person has a limited number of followers", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		MaxFollowed.Set(&n.policy, 1)
 		ann := n.signedIn("ann")
 		ann.watch("p:bob")
 		expect(t, ann.watch("p:cat"), "refused p:cat 111")
-		for i := range maxFollowers - 1 {
+		for i := range maxViewers - 1 {
 			n.signedIn(fmt.Sprint("user", i)).watch("p:bob")
 		}
 		late := n.signedIn("late")
@@ -265,7 +265,7 @@ func TestSubscribingToPeople(t *testing.T) {
 
 func TestFollowingUnderLoad(t *testing.T) {
 	t.Run("who subscribes endlessly is disconnected", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		MaxFollowed.Set(&n.policy, 100)
 		for i := range 100_000 {
@@ -279,7 +279,7 @@ func TestFollowingUnderLoad(t *testing.T) {
 		}
 	})
 	t.Run("a storm of changes costs one question in each round, and a block is not lost in it", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		ann.watch("p:bob")
 		ann.watch("p:cat")
@@ -298,7 +298,7 @@ func TestFollowingUnderLoad(t *testing.T) {
 		}
 	})
 	t.Run("after an overload the next round asks again", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		ann, cat := n.signedIn("ann"), n.signedIn("cat")
 		ann.watch("p:bob")
 		cat.watch("p:bob")
@@ -310,12 +310,12 @@ func TestFollowingUnderLoad(t *testing.T) {
 		n.round()
 		expect(t, ann.got(), "card p:bob bob true")
 		expect(t, cat.got(), "card p:bob bob true")
-		if n.hub.people.asking != 0 {
-			t.Errorf("%d questions are in progress", n.hub.people.asking)
+		if n.hub.people.inFlight != 0 {
+			t.Errorf("%d questions are in progress", n.hub.people.inFlight)
 		}
 	})
 	t.Run("a card for which there is no room comes later", func(t *testing.T) {
-		n := newNeighbourhood(t)
+		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		ann.watch("p:bob")
 		ann.window = 0
@@ -334,7 +334,7 @@ func TestFollowingUnderLoad(t *testing.T) {
 }
 
 func TestSubscriptionsThatShareAQuestionStillCostRequests(t *testing.T) {
-	n := newNeighbourhood(t)
+	n := newCardFixture(t)
 	ratelimit.RequestsPerMinute.Set(&n.policy, 60)
 	entity.PolicyKeyOf("request_burst").Set(&n.policy, 5)
 	MaxFollowed.Set(&n.policy, 3000)
@@ -352,7 +352,7 @@ func BenchmarkLeavingWhileWaiting(b *testing.B) {
 	const follows = 3000
 	for range b.N/follows + 1 {
 		b.StopTimer()
-		n := newNeighbourhood(b)
+		n := newCardFixture(b)
 		MaxFollowed.Set(&n.policy, follows)
 		ann := n.signedIn("ann")
 		for i := range follows {
@@ -364,50 +364,50 @@ func BenchmarkLeavingWhileWaiting(b *testing.B) {
 }
 
 func TestConnectingAgainAndAgainIsRefused(t *testing.T) {
-	n := newNeighbourhood(t)
+	n := newCardFixture(t)
 	ratelimit.RequestsPerMinute.Set(&n.policy, 60)
 	entity.PolicyKeyOf("request_burst").Set(&n.policy, 20)
 	for i := range 21 {
-		l := n.signedIn("ann")
-		if admitted := l.session.state == connected; admitted != (i < 20) {
+		fc := n.signedIn("ann")
+		if admitted := fc.session.state == connected; admitted != (i < 20) {
 			t.Fatalf("connection %d is admitted: %v", i+1, admitted)
 		}
-		l.session.Closed()
+		fc.session.Closed()
 	}
 }
 
 func TestFollowersWithManyQuestionsTakeTurnsWithTheOthers(t *testing.T) {
-	n := newNeighbourhood(t)
-	for i := range maxAsking {
-		l := n.signedIn(fmt.Sprint("hog", i))
+	n := newCardFixture(t)
+	for i := range maxCardQueries {
+		fc := n.signedIn(fmt.Sprint("hog", i))
 		for group := range 50 { // Each group needs a question of its own.
-			c := l.watchCommand(fmt.Sprint("p:user", group))
+			c := fc.watchCommand(fmt.Sprint("p:user", group))
 			c.Subscribe.Data = fmt.Appendf(nil, `{"conversation_id":%d}`, 1+group)
-			l.send(c)
+			fc.send(c)
 		}
 		n.settle()
 	}
 	ann := n.signedIn("ann")
 	ann.watch("p:bob")
-	for i := range maxAsking {
+	for i := range maxCardQueries {
 		n.own(fmt.Sprint("hog", i), &pb.ProfileChanged{})
 	}
-	n.now = n.now.Add(roundEvery)
+	n.now = n.now.Add(roundInterval)
 	n.hub.Tick(n.now)
 	n.cards["bob"].FirstName = "Robert"
 	n.own("bob", &pb.ProfileChanged{})
-	n.now = n.now.Add(roundEvery)
+	n.now = n.now.Add(roundInterval)
 	n.hub.Tick(n.now)
-	for range 4 * maxAsking {
+	for range 4 * maxCardQueries {
 		n.do()
 	}
 	expect(t, ann.got(), "card p:bob Robert false")
 }
 
 func TestOneFollowerHasOnlySoManyQuestionsInARoundAndTheRestInTheNext(t *testing.T) {
-	n := newNeighbourhood(t)
+	n := newCardFixture(t)
 	eve := n.signedIn("eve")
-	const groups = 2*maxAskedInRound + 1 // Each needs a question of its own.
+	const groups = 2*maxQueriesPerRound + 1 // Each needs a question of its own.
 	for group := range groups {
 		c := eve.watchCommand(fmt.Sprint("p:user", group))
 		c.Subscribe.Data = fmt.Appendf(nil, `{"conversation_id":%d}`, 1+group)
@@ -415,23 +415,23 @@ func TestOneFollowerHasOnlySoManyQuestionsInARoundAndTheRestInTheNext(t *testing
 		n.settle()
 	}
 	n.own("eve", &pb.ProfileChanged{})
-	for i, want := range []int{groups - maxAskedInRound, 1, 0} {
+	for i, want := range []int{groups - maxQueriesPerRound, 1, 0} {
 		n.round()
 		eve.watch(fmt.Sprint("p:late", i)) // It is answered at once, and takes no others along.
-		if got := len(n.hub.people.followers[userKey{1, entity.UserNumber(1, "eve")}].stale); got != want {
+		if got := len(n.hub.people.viewers[userKey{1, entity.UserNumber(1, "eve")}].stale); got != want {
 			t.Errorf("after a round %d cards are left, want %d", got, want)
 		}
 	}
 }
 
 func TestThoseWhoFollowManyLeaveRoomForOthers(t *testing.T) {
-	n := newNeighbourhood(t)
+	n := newCardFixture(t)
 	eve := n.signedIn("eve")
 	for i := range maxFollowedWhenBusy {
 		eve.watch(fmt.Sprint("p:user", i))
 	}
-	n.hub.people.count.Add(maxFollows / 2)
-	defer n.hub.people.count.Add(-maxFollows / 2)
+	n.hub.people.count.Add(maxCardSubscriptions / 2)
+	defer n.hub.people.count.Add(-maxCardSubscriptions / 2)
 	expect(t, eve.watch("p:bob"), "refused p:bob 503")
 	expect(t, n.signedIn("ann").watch("p:bob"), "following p:bob bob false")
 }

@@ -18,9 +18,9 @@ const (
 	retryAfter = time.Second
 )
 
-// A read is a read of logs. A session has at most one in progress.
-type read struct {
-	dubious []entity.Ref // read the positions of these channels; nil: read a page of events
+// A logRead is a read of logs. A session has at most one in progress.
+type logRead struct {
+	recheck []entity.Ref // read the positions of these channels; nil: read a page of events
 	ref     entity.Ref
 	after   uint64
 	head    uint64 // the channel's head when the read began
@@ -28,16 +28,16 @@ type read struct {
 }
 
 // nextRead returns the next read, if one is needed and possible now. The caller holds mu.
-func (s *Session) nextRead() (r read, wanted bool) {
+func (s *Session) nextRead() (r logRead, wanted bool) {
 	if !s.behind || s.reading || s.state != connected || s.retryAt != 0 {
-		return read{}, false
+		return logRead{}, false
 	}
 	dubious, ending := 0, false
 	for i := len(s.channels) - 1; i >= 0; i-- {
 		switch c := &s.channels[i]; {
-		case c.dubious():
+		case c.needsPosition():
 			dubious++
-		case !c.ending || c.stage != known || c.lags():
+		case !c.ending || c.stage != stageKnown || c.lags():
 		case s.ended > s.hub.backend.Published():
 			ending = true // The event that ends the channel is not published yet, and would add it again.
 		default:
@@ -51,27 +51,27 @@ func (s *Session) nextRead() (r read, wanted bool) {
 	c := s.nextLagging()
 	if c == nil {
 		s.behind = ending
-		return read{}, false
+		return logRead{}, false
 	}
 	if s.out.room() <= 0 {
-		return read{}, false // Flush tries again.
+		return logRead{}, false // Flush tries again.
 	}
-	if wait := s.hub.Requests.PassHidden(ratelimit.UserOf(s.caller), 0, s.hub.Now()); wait > 0 {
+	if wait := s.hub.Requests.ChargeHidden(ratelimit.UserOf(s.caller), 0, s.hub.Now()); wait > 0 {
 		s.pause(wait)
-		return read{}, false
+		return logRead{}, false
 	}
 	s.reading, s.last = true, c.id
-	return read{ref: s.ref(c), after: c.pos, head: c.head, limit: int(min(uint64(s.page), c.head-c.pos))}, true
+	return logRead{ref: s.ref(c), after: c.pos, head: c.head, limit: int(min(uint64(s.page), c.head-c.pos))}, true
 }
 
-func (s *Session) readPositions(dubious int) read {
+func (s *Session) readPositions(dubious int) logRead {
 	refs := make([]entity.Ref, 0, dubious)
 	for i := range s.channels {
-		if s.channels[i].dubious() {
+		if s.channels[i].needsPosition() {
 			refs = append(refs, s.ref(&s.channels[i]))
 		}
 	}
-	return read{dubious: refs}
+	return logRead{recheck: refs}
 }
 
 // nextLagging returns the next lagging channel, or nil. Each channel gets one page before
@@ -98,19 +98,19 @@ func (s *Session) nextLagging() *channel {
 }
 
 // read starts a read. The caller does not hold mu.
-func (s *Session) read(r read) {
-	if r.dubious != nil {
-		s.hub.backend.Positions(s.caller, s.gone, r.dubious, s.positioned)
+func (s *Session) read(r logRead) {
+	if r.recheck != nil {
+		s.hub.backend.Positions(s.caller, s.gone, r.recheck, s.onPositions)
 		return
 	}
-	s.hub.backend.Replay(s.caller, s.gone, r.ref, r.after, r.limit, func(p entity.Page) { s.replayed(r, p) })
+	s.hub.backend.Replay(s.caller, s.gone, r.ref, r.after, r.limit, func(p entity.Page) { s.onReplay(r, p) })
 }
 
-// positioned handles the positions of dubious channels. It announces new channels, and
+// onPositions handles the positions of dubious channels. It announces new channels, and
 // removes those that have ended.
-func (s *Session) positioned(all []entity.Position) {
+func (s *Session) onPositions(all []entity.Position) {
 	defer s.hub.flush()
-	defer s.caught()
+	defer s.recoverPanic()
 	s.mu.Lock()
 	defer s.unlock()
 	stale := s.stale
@@ -119,41 +119,41 @@ func (s *Session) positioned(all []entity.Position) {
 		return
 	}
 	if stale {
-		defer s.doubtWatched()
+		defer s.recheckWatched()
 	}
 	for _, p := range all {
 		c := s.find(p.Ref)
 		switch {
 		case p.Err != nil && p.Err.Code.Temporary():
 			s.pause(retryAfter)
-		case c == nil || !c.dubious(): // The channel has ended meanwhile.
+		case c == nil || !c.needsPosition(): // The channel has ended meanwhile.
 		case p.Err == nil:
-			s.settle(c, p)
+			s.applyPosition(c, p)
 		default:
-			s.remove(c, whyOver(p))
+			s.remove(c, unsubscribeCode(p))
 		}
 	}
 }
 
-// settle applies the position of a dubious channel. The caller holds mu.
-func (s *Session) settle(c *channel, p entity.Position) {
+// applyPosition applies the position of a dubious channel. The caller holds mu.
+func (s *Session) applyPosition(c *channel, p entity.Position) {
 	s.hub.epochs.put(p.Ref, p.Epoch)
-	c.locate(p.Head)
+	c.restorePosition(p.Head)
 	if p.RoomAccess != nil && c.watched {
 		s.hub.rooms.enter(p.Ref, s, p.RoomAccess) // They have their seat.
 	}
-	if c.doubted {
-		if c.stage == fresh && c.head == 0 && (!p.PushToMembers || p.Ended) {
+	if c.needsRecheck {
+		if c.stage == stageUnannounced && c.head == 0 && (!p.PushToMembers || p.Ended) {
 			s.forget(c) // The conversation is large, so clients subscribe to it themselves, or the user has left again.
 			return
 		}
-		if c.pos == unplaced {
+		if c.pos == noPosition {
 			c.pos = p.Since
 		}
 		s.noteEnd(p)
-		c.doubted, c.ending, c.head = false, c.ending || p.Ended, max(c.head, p.Head)
+		c.needsRecheck, c.ending, c.head = false, c.ending || p.Ended, max(c.head, p.Head)
 	}
-	if c.stage == fresh {
+	if c.stage == stageUnannounced {
 		c.pos = max(c.pos, p.Floor-1)
 		s.announce(c, p.Epoch)
 	}
@@ -177,12 +177,12 @@ func (s *Session) pause(wait time.Duration) {
 // live.
 var frames = sync.Pool{New: func() any { return new(wire.Frame) }}
 
-// replayed queues the events of a page for which there is room.
-func (s *Session) replayed(r read, page entity.Page) {
+// onReplay queues the events of a page for which there is room.
+func (s *Session) onReplay(r logRead, page entity.Page) {
 	defer s.hub.flush()
-	defer s.caught()
+	defer s.recoverPanic()
 	if page.Err != nil {
-		s.unread(r, page.Err)
+		s.onReadError(r, page.Err)
 		return
 	}
 	s.hub.metrics.pages.Inc()
@@ -214,7 +214,7 @@ func (s *Session) replayed(r read, page entity.Page) {
 }
 
 // queuePage queues the first events of a page. They are encoded in b.
-func (s *Session) queuePage(r read, page entity.Page, b []byte, taken int) {
+func (s *Session) queuePage(r logRead, page entity.Page, b []byte, taken int) {
 	s.mu.Lock()
 	defer s.unlock()
 	s.reading = false
@@ -223,13 +223,13 @@ func (s *Session) queuePage(r read, page entity.Page, b []byte, taken int) {
 		s.advance(c, r, page, taken)
 	}
 	if page.Hidden > 0 {
-		s.hub.Requests.PassHidden(ratelimit.UserOf(s.caller), page.Hidden, s.hub.Now())
+		s.hub.Requests.ChargeHidden(ratelimit.UserOf(s.caller), page.Hidden, s.hub.Now())
 	}
 }
 
 // readFor returns the channel for which a page was read, or nil if it does not need the
 // page any more. The caller holds mu.
-func (s *Session) readFor(r read) *channel {
+func (s *Session) readFor(r logRead) *channel {
 	c := s.find(r.ref)
 	if s.state != connected || c == nil || c.pos != r.after {
 		return nil
@@ -238,9 +238,9 @@ func (s *Session) readFor(r read) *channel {
 }
 
 // advance moves a channel past the queued events of a page. The caller holds mu.
-func (s *Session) advance(c *channel, r read, page entity.Page, taken int) {
+func (s *Session) advance(c *channel, r logRead, page entity.Page, taken int) {
 	if taken > 0 {
-		c.pos, c.used = page.Events[taken-1].Seq, s.tickle()
+		c.pos, c.used = page.Events[taken-1].Seq, s.nextActivity()
 	}
 	if taken < len(page.Events) {
 		s.page = uint8(taken)
@@ -258,15 +258,15 @@ func (s *Session) advance(c *channel, r read, page entity.Page, taken int) {
 	switch {
 	case c.id == 0:
 		for _, e := range page.Events[:taken] {
-			s.heedOwn(e)
+			s.onUserEvent(e)
 		}
 	case taken > 0 && page.Events[taken-1].Revision != 0: // A Hole has no stamp.
-		s.hush(c, page.Events[taken-1].Revision)
+		s.tryCompact(c, page.Events[taken-1].Revision)
 	}
 }
 
-// unread handles an error of a read.
-func (s *Session) unread(r read, err *entity.Error) {
+// onReadError handles an error of a read.
+func (s *Session) onReadError(r logRead, err *entity.Error) {
 	s.mu.Lock()
 	defer s.unlock()
 	s.reading = false

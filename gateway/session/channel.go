@@ -25,28 +25,30 @@ type channel struct {
 	// ending means that the user has left, so nothing comes after head. Once the channel
 	// does not lag, the client gets an `unsubscribe` push.
 	ending bool
-	// doubted means that the user may have left, because their own log says so. The
+	// needsRecheck means that the user may have left, because their own log says so. The
 	// position has to be read to find out.
-	doubted bool
+	needsRecheck bool
 }
 
 // A stage is the state of a channel. Before the stage known, events only move the head.
 type stage uint8
 
 const (
-	known     stage = iota // the client has it
-	fresh                  // the client does not have it yet; it is told once the epoch is loaded, before the first event
-	requested              // the channel was requested, and its position is being read
+	stageKnown       stage = iota // the client has it
+	stageUnannounced              // the client does not have it yet; it is told once the epoch is loaded, before the first event
+	stageRequested                // the channel was requested, and its position is being read
 )
 
-// unplaced is the position of a requested channel until an event names the user. From that
+// noPosition is the position of a requested channel until an event names the user. From that
 // event on, the user is certain to receive the log.
-const unplaced = math.MaxUint64
+const noPosition = math.MaxUint64
 
-func (c *channel) lags() bool { return c.stage != requested && c.pos < c.head }
+func (c *channel) lags() bool { return c.stage != stageRequested && c.pos < c.head }
 
-// dubious reports whether the position of the channel has to be read.
-func (c *channel) dubious() bool { return c.stage == fresh || c.stage == known && c.doubted }
+// needsPosition reports whether the position of the channel has to be read.
+func (c *channel) needsPosition() bool {
+	return c.stage == stageUnannounced || c.stage == stageKnown && c.needsRecheck
+}
 
 // find returns the channel of a log, or nil. The caller holds mu.
 func (s *Session) find(ref entity.Ref) *channel {
@@ -88,15 +90,15 @@ func (s *Session) ref(c *channel) entity.Ref {
 func (s *Session) add(ref entity.Ref, pos uint64) *channel {
 	id := idOf(ref)
 	i, _ := s.search(id)
-	s.channels = slices.Insert(s.channels, i, channel{id: id, pos: pos, head: pos, used: s.tickle(), stage: fresh})
-	s.hub.holders.hold(ref, s)
+	s.channels = slices.Insert(s.channels, i, channel{id: id, pos: pos, head: pos, used: s.nextActivity(), stage: stageUnannounced})
+	s.hub.subscribers.add(ref, s)
 	return &s.channels[i]
 }
 
 // request adds a channel whose position is about to be read. The caller holds mu.
 func (s *Session) request(ref entity.Ref) *channel {
-	c := s.add(ref, unplaced)
-	c.head, c.stage = 0, requested
+	c := s.add(ref, noPosition)
+	c.head, c.stage = 0, stageRequested
 	return c
 }
 
@@ -113,18 +115,18 @@ func (s *Session) makeRoom(n int, watched bool) bool {
 			}
 			held++
 			// The difference is correct even if the clock has wrapped around.
-			if s.channels[i].stage != requested && (idle < 0 || s.clock-s.channels[i].used > s.clock-s.channels[idle].used) {
+			if s.channels[i].stage != stageRequested && (idle < 0 || s.clock-s.channels[i].used > s.clock-s.channels[idle].used) {
 				idle = i
 			}
 		}
 		if !watched {
-			held += len(s.quiet)
+			held += len(s.compact)
 		}
 		switch {
 		case held+n <= entity.MaxChannels.Of(s.policy):
 			return true
-		case !watched && len(s.quiet) > 0:
-			s.remove(s.wake(0), unsubscribedIdle)
+		case !watched && len(s.compact) > 0:
+			s.remove(s.expandChannel(0), unsubscribedIdle)
 		case idle < 0:
 			return false
 		default:
@@ -134,8 +136,8 @@ func (s *Session) makeRoom(n int, watched bool) bool {
 	}
 }
 
-// tickle advances the session's activity clock and returns it.
-func (s *Session) tickle() uint32 {
+// nextActivity advances the session's activity clock and returns it.
+func (s *Session) nextActivity() uint32 {
 	s.clock++
 	return s.clock
 }
@@ -143,7 +145,7 @@ func (s *Session) tickle() uint32 {
 // remove ends a channel, and tells the client if it has the channel. The caller holds mu.
 // c is invalid afterwards.
 func (s *Session) remove(c *channel, code uint32) {
-	if c.stage == known {
+	if c.stage == stageKnown {
 		s.pushUnsubscribe(s.hub.Registry.Channel(s.ref(c), s.caller.User), code)
 	}
 	s.forget(c)
@@ -165,15 +167,15 @@ func (s *Session) forgetAll() {
 	for i := range s.channels {
 		s.release(&s.channels[i])
 	}
-	for _, q := range s.quiet {
-		s.hub.holders.release(q.id().of(s.caller.Tenant), s)
+	for _, cc := range s.compact {
+		s.hub.subscribers.remove(cc.id().of(s.caller.Tenant), s)
 	}
-	s.channels, s.quiet = nil, nil
+	s.channels, s.compact = nil, nil
 }
 
 // release takes the session out of the hub's indexes of a channel. The caller holds mu.
 func (s *Session) release(c *channel) {
-	s.hub.holders.release(s.ref(c), s)
+	s.hub.subscribers.remove(s.ref(c), s)
 	if c.watched {
 		s.hub.rooms.leave(s.ref(c), s)
 	}
@@ -186,25 +188,25 @@ func (s *Session) pushUnsubscribe(name string, code uint32) {
 
 // announce tells the client about a channel and its position. The caller holds mu.
 func (s *Session) announce(c *channel, epoch string) {
-	c.stage = known
+	c.stage = stageKnown
 	s.push(&protocol.Push{
 		Channel:   s.hub.Registry.Channel(s.ref(c), s.caller.User),
 		Subscribe: &protocol.Subscribe{Recoverable: true, Positioned: true, Epoch: epoch, Offset: c.pos},
 	})
 }
 
-// maxHeld bounds the channels of a session that is connecting. This takes a few
+// maxConnectingChannels bounds the channels of a session that is connecting. This takes a few
 // milliseconds, in which no channel is removed. For a connected session the limit is
 // max_channels of the policy, which is lower.
-const maxHeld = 1000
+const maxConnectingChannels = 1000
 
 // deliver handles an event or signal that was just published. named means that it names
 // this user, and does not only go to sessions that have the channel. f is its frame,
 // shared with all other sessions. deliver reports whether f was queued. With crowded it may wait there: see coalesce.go.
 func (s *Session) deliver(e *entity.Event, f *wire.Frame, named, crowded bool) bool {
-	defer s.caught()
+	defer s.recoverPanic()
 	s.mu.Lock()
-	defer s.delivered(crowded, s.out.buf == nil)
+	defer s.unlockAfterDelivery(crowded, s.out.buf == nil)
 	switch {
 	case s.state != connecting && s.state != connected:
 		return false
@@ -222,15 +224,15 @@ func (s *Session) deliverSignal(e *entity.Event, f *wire.Frame, named bool) bool
 	if s.state != connected {
 		return false
 	}
-	defer s.heedSignal(e, named)
-	if changed, ok := e.Body.(*pb.RoomStandingChanged); ok && !s.heedStanding(e.Ref, changed) {
+	defer s.onSignal(e, named)
+	if changed, ok := e.Body.(*pb.RoomStandingChanged); ok && !s.onRoomStatus(e.Ref, changed) {
 		return false
 	}
-	if c := s.find(e.Ref); !named && s.quietAt(e.Ref) < 0 && (c == nil || c.stage != known || c.ending || c.doubted) {
+	if c := s.find(e.Ref); !named && s.compactIndex(e.Ref) < 0 && (c == nil || c.stage != stageKnown || c.ending || c.needsRecheck) {
 		return false
 	}
 	frame := f.For(s.dialect)
-	if !s.out.takesSaid(e, len(frame)) {
+	if !s.out.acceptsByPriority(e, len(frame)) {
 		s.hub.metrics.signalsDropped.Inc()
 		return false
 	}
@@ -242,14 +244,14 @@ func (s *Session) deliverSignal(e *entity.Event, f *wire.Frame, named bool) bool
 // there is no room, the channel lags. The caller holds mu.
 func (s *Session) deliverEvent(e *entity.Event, f *wire.Frame, named bool) bool {
 	c := s.find(e.Ref)
-	if i := s.quietAt(e.Ref); i >= 0 {
-		if s.pass(i, e, f) {
+	if i := s.compactIndex(e.Ref); i >= 0 {
+		if s.deliverCompact(i, e, f) {
 			return true
 		}
-		c = s.wake(i)
+		c = s.expandChannel(i)
 	}
 	if c != nil {
-		c.locateBefore(e.Seq)
+		c.restorePositionBefore(e.Seq)
 	}
 	switch {
 	case c != nil && e.Seq <= c.head:
@@ -260,24 +262,24 @@ func (s *Session) deliverEvent(e *entity.Event, f *wire.Frame, named bool) bool 
 		if !named || e.Ref.Kind == pb.Kind_USER {
 			return false // The session has no channels for the logs of other users.
 		}
-		if c = s.take(e); c == nil {
+		if c = s.addForEvent(e); c == nil {
 			return false
 		}
 	}
-	if c.stage == requested && named && c.pos == unplaced {
+	if c.stage == stageRequested && named && c.pos == noPosition {
 		c.pos = e.Seq - 1
 	}
-	next := c.stage != requested && !c.doubted && !c.lags() && e.Seq == c.pos+1 && s.state == connected
+	next := c.stage != stageRequested && !c.needsRecheck && !c.lags() && e.Seq == c.pos+1 && s.state == connected
 	c.head, c.ending = e.Seq, e.IsLastFor(s.caller.Number)
 	sent := next && s.send(c, e, f)
 	s.behind = s.behind || !sent || c.ending
 	return sent
 }
 
-// take adds the channel of an event that names the user. It ends the session if there are
+// addForEvent adds the channel of an event that names the user. It ends the session if there are
 // too many channels. The caller holds mu.
-func (s *Session) take(e *entity.Event) *channel {
-	if len(s.channels) >= maxHeld {
+func (s *Session) addForEvent(e *entity.Event) *channel {
+	if len(s.channels) >= maxConnectingChannels {
 		s.end(ServerError, "")
 		return nil
 	}
@@ -290,7 +292,7 @@ func (s *Session) take(e *entity.Event) *channel {
 // send queues the next event of a channel if there is room, and if the client has the
 // channel or can be told about it now. The caller holds mu.
 func (s *Session) send(c *channel, e *entity.Event, f *wire.Frame) bool {
-	if c.stage == fresh {
+	if c.stage == stageUnannounced {
 		epoch, known := s.hub.epochs.get(e.Ref)
 		if !known {
 			return false
@@ -298,57 +300,57 @@ func (s *Session) send(c *channel, e *entity.Event, f *wire.Frame) bool {
 		s.announce(c, epoch)
 	}
 	frame := f.For(s.dialect)
-	if !s.out.takesEvent(len(frame)) {
+	if !s.out.acceptsEvent(len(frame)) {
 		if s.out.stalled() {
 			s.end(Slow, "")
 		}
 		return false
 	}
 	s.out.append(frame, 1)
-	c.pos, c.used = e.Seq, s.tickle()
+	c.pos, c.used = e.Seq, s.nextActivity()
 	if c.id == 0 {
-		s.heedOwn(e)
+		s.onUserEvent(e)
 	}
 	return true
 }
 
-// heedOwn reacts to an event of the user's own log. Usually an event of the conversation
+// onUserEvent reacts to an event of the user's own log. Usually an event of the conversation
 // itself has already said that the user joined or left. The caller holds mu.
-func (s *Session) heedOwn(e *entity.Event) {
+func (s *Session) onUserEvent(e *entity.Event) {
 	switch body := e.Body.(type) {
 	case *pb.DialogJoined:
-		s.heedJoined(entity.Conversation(s.caller.Tenant, body.ConversationId))
+		s.onJoined(entity.Conversation(s.caller.Tenant, body.ConversationId))
 	case *pb.DialogLeft:
-		s.heedLeft(entity.Conversation(s.caller.Tenant, body.ConversationId))
-		s.doubtWatched()
+		s.onLeft(entity.Conversation(s.caller.Tenant, body.ConversationId))
+		s.recheckWatched()
 	case *pb.PersonBlocked, *pb.PersonUnblocked, *pb.FriendChanged, *pb.AgeChanged:
-		s.doubtWatched()
+		s.recheckWatched()
 	}
 }
 
-// heedJoined adds the channel of a conversation that has had no event since the user
+// onJoined adds the channel of a conversation that has had no event since the user
 // joined. Without the channel, the client would miss the events that come while it is
 // disconnected. If the conversation is large, the channel is removed again when its
 // position is read. The caller holds mu.
-func (s *Session) heedJoined(ref entity.Ref) {
-	if s.find(ref) != nil || s.quietAt(ref) >= 0 || len(s.channels) >= maxHeld {
+func (s *Session) onJoined(ref entity.Ref) {
+	if s.find(ref) != nil || s.compactIndex(ref) >= 0 || len(s.channels) >= maxConnectingChannels {
 		return
 	}
 	s.makeRoom(1, false)
 	c := s.request(ref)
-	c.stage, c.doubted, s.behind = fresh, true, true
+	c.stage, c.needsRecheck, s.behind = stageUnannounced, true, true
 }
 
-// heedLeft handles an event that says that the user has left a conversation. The session
+// onLeft handles an event that says that the user has left a conversation. The session
 // may still have the channel, if it read the position before the position showed that the
 // user left. The user may also be back already, so the position has to be read again. The
 // caller holds mu.
-func (s *Session) heedLeft(ref entity.Ref) {
+func (s *Session) onLeft(ref entity.Ref) {
 	c := s.find(ref)
-	if i := s.quietAt(ref); i >= 0 {
-		c = s.wake(i)
+	if i := s.compactIndex(ref); i >= 0 {
+		c = s.expandChannel(i)
 	}
 	if c != nil && !c.ending {
-		c.doubted, s.behind = true, true
+		c.needsRecheck, s.behind = true, true
 	}
 }

@@ -9,57 +9,57 @@ import (
 // events that follow it share its writes. Whatever else a session has to write meanwhile takes them along.
 
 const (
-	// heldFrom is how many sessions get an event at once. 64: writing to them takes a quarter of a millisecond.
-	heldFrom = 64
-	// heldFor is how long the others wait. 5 ms: about as long as writing to a thousand takes.
-	heldFor = 5 * time.Millisecond
-	// heldShare is the part of a queue's budget that may wait, so that waiting never fills it.
-	heldShare = 8
+	// coalesceThreshold is how many sessions get an event at once. 64: writing to them takes a quarter of a millisecond.
+	coalesceThreshold = 64
+	// coalesceDelay is how long the others wait. 5 ms: about as long as writing to a thousand takes.
+	coalesceDelay = 5 * time.Millisecond
+	// coalesceShare is the part of a queue's budget that may wait, so that waiting never fills it.
+	coalesceShare = 8
 )
 
-// held has the sessions that have something to write, and have not told their connections.
-type held struct {
+// delayedFlushes has the sessions that have something to write, and have not told their connections.
+type delayedFlushes struct {
 	mu       sync.Mutex // guards sessions
 	sessions []*Session
 }
 
-// delivered is unlock for deliver.
-func (s *Session) delivered(crowded, wasEmpty bool) {
-	if !crowded || s.state != connected || s.behind || s.out.pending() >= s.out.budget/heldShare {
+// unlockAfterDelivery is unlock for deliver.
+func (s *Session) unlockAfterDelivery(crowded, wasEmpty bool) {
+	if !crowded || s.state != connected || s.behind || s.out.pending() >= s.out.budget/coalesceShare {
 		s.unlock()
 		return
 	}
 	begins := wasEmpty && s.out.buf != nil
 	s.mu.Unlock()
 	if begins {
-		s.hub.hold(s)
+		s.hub.delayFlush(s)
 	}
 }
 
-// hold has a session flushed after heldFor at the latest.
-func (h *Hub) hold(s *Session) {
-	h.held.mu.Lock()
-	h.held.sessions = append(h.held.sessions, s)
-	first := len(h.held.sessions) == 1
-	h.held.mu.Unlock()
+// delayFlush has a session flushed after coalesceDelay at the latest.
+func (h *Hub) delayFlush(s *Session) {
+	h.delayed.mu.Lock()
+	h.delayed.sessions = append(h.delayed.sessions, s)
+	first := len(h.delayed.sessions) == 1
+	h.delayed.mu.Unlock()
 	if first {
-		h.After(heldFor, h.letGo)
+		h.After(coalesceDelay, h.flushDelayed)
 	}
 }
 
-func (h *Hub) letGo() {
-	h.held.mu.Lock()
-	all := h.held.sessions
-	h.held.sessions = nil
-	h.held.mu.Unlock()
+func (h *Hub) flushDelayed() {
+	h.delayed.mu.Lock()
+	all := h.delayed.sessions
+	h.delayed.sessions = nil
+	h.delayed.mu.Unlock()
 	for _, s := range all {
-		s.letGo()
+		s.flushDelayed()
 	}
 	h.flush()
 }
 
-func (s *Session) letGo() {
-	defer s.caught()
+func (s *Session) flushDelayed() {
+	defer s.recoverPanic()
 	s.mu.Lock()
 	s.unlock()
 }

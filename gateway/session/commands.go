@@ -29,7 +29,7 @@ func (s *Session) Receive(message []byte) {
 }
 
 // Refuse refuses the commands of a message that was too large and therefore skipped.
-func (s *Session) Refuse(large *wire.Oversize) {
+func (s *Session) Refuse(large *wire.OversizeError) {
 	s.hub.metrics.framesIn.Inc()
 	for _, id := range large.IDs {
 		if !s.admit(&protocol.Command{Id: id}, nil) {
@@ -67,12 +67,12 @@ func (s *Session) command(cmd *protocol.Command) bool {
 	}
 	// SDKs send other commands right after connect, without waiting for its reply.
 	size := cmd.SizeVT()
-	if s.waits+size > maxWaitingBytes {
+	if s.waitingBytes+size > maxWaitingBytes {
 		s.fail(cmd.Id, entity.Overloaded.Wire(), true, "too much data was sent before the reply to connect; wait for that reply and try again")
 		return true
 	}
-	s.waits += size
-	s.waiting = append(s.waiting, wire.Keep(cmd))
+	s.waitingBytes += size
+	s.waiting = append(s.waiting, wire.CloneCommand(cmd))
 	return true
 }
 
@@ -94,16 +94,16 @@ func (s *Session) pong() bool {
 	case s.pongBy != 0:
 		s.pongBy = 0
 		s.schedule()
-	case !s.grant(nil):
+	case !s.allowRequest(nil):
 		// There was no ping, so this counts as a request.
-		return s.abused()
+		return s.countRefusal()
 	}
 	return true
 }
 
-// abused counts a request that was refused because there were too many. It returns false
+// countRefusal counts a request that was refused because there were too many. It returns false
 // if that ended the session. The caller holds mu.
-func (s *Session) abused() bool {
+func (s *Session) countRefusal() bool {
 	s.hub.metrics.limited.Inc()
 	if s.refusals++; s.refusals < maxRefusals {
 		return true
@@ -128,7 +128,7 @@ func (s *Session) run(cmd *protocol.Command) {
 	default:
 		s.mu.Lock()
 		defer s.unlock()
-		s.small(cmd)
+		s.runLocal(cmd)
 	}
 }
 
@@ -140,26 +140,26 @@ func (s *Session) admit(cmd *protocol.Command, m *entity.Method) bool {
 	switch {
 	case s.state == closed:
 		return false
-	case !s.out.takesReply(0):
+	case !s.out.acceptsReply(0):
 		s.end(Slow, "") // The client sends requests but does not read the replies.
 		return false
 	case cmd.Send != nil:
-		s.end(NotOffered, "")
+		s.end(Unsupported, "")
 		return false
 	case cmd.Id == 0:
 		s.end(BadRequest, "a command needs an id above 0")
 		return false
-	case s.shares(cmd), s.grant(m), s.urgent(m):
+	case s.joinsCardQuery(cmd), s.allowRequest(m), s.allowUrgent(m):
 		return true
 	}
-	if s.abused() {
+	if s.countRefusal() {
 		s.fail(cmd.Id, entity.Exhausted.Wire(), true, "there were too many requests; try again in a few seconds")
 	}
 	return false
 }
 
-// small handles the commands that need no backend. The caller holds mu.
-func (s *Session) small(cmd *protocol.Command) {
+// runLocal handles the commands that need no backend. The caller holds mu.
+func (s *Session) runLocal(cmd *protocol.Command) {
 	switch {
 	case cmd.Ping != nil:
 		s.reply(&protocol.Reply{Id: cmd.Id, Ping: &protocol.PingResult{}})
@@ -182,14 +182,14 @@ func (s *Session) refresh(id uint32, req *protocol.RefreshRequest) {
 		s.refuseToken(id, err)
 		return
 	}
-	s.connectDevice(lease, &pb.ConnectDeviceRequest{}, func(r entity.Result) { s.refreshed(id, lease, r.Err) })
+	s.connectDevice(lease, &pb.ConnectDeviceRequest{}, func(r entity.Result) { s.finishRefresh(id, lease, r.Err) })
 }
 
-// refreshed answers a refresh command whose token is valid. err is set if the device may not
+// finishRefresh answers a refresh command whose token is valid. err is set if the device may not
 // stay connected or could not be checked.
-func (s *Session) refreshed(id uint32, lease auth.Lease, err *entity.Error) {
+func (s *Session) finishRefresh(id uint32, lease auth.Lease, err *entity.Error) {
 	defer s.hub.flush()
-	if err != nil && s.ousted(err) {
+	if err != nil && s.endIfSignedOut(err) {
 		return
 	}
 	s.mu.Lock()
@@ -199,7 +199,7 @@ func (s *Session) refreshed(id uint32, lease auth.Lease, err *entity.Error) {
 	case err != nil:
 		s.refuseToken(id, err)
 	default:
-		s.trust.Store(lease.Trust)
+		s.keyStatus.Store(lease.KeyStatus)
 		s.expiresAt = lease.Expires.Add(entity.TokenLeeway.Of(s.policy)).UnixMilli()
 		s.schedule()
 		s.reply(&protocol.Reply{Id: id, Refresh: &protocol.RefreshResult{
@@ -226,7 +226,7 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 		refusal = errUnread
 	}
 	if refusal == nil {
-		refusal = s.hub.Requests.Guess(call, s.policy, s.hub.Now)
+		refusal = s.hub.Requests.TakeLookup(call, s.policy, s.hub.Now)
 	}
 	if refusal != nil {
 		s.answer(id, m, entity.Result{Err: refusal})
@@ -236,7 +236,7 @@ func (s *Session) rpc(id uint32, m *entity.Method, data []byte) {
 		call.Canceled = s.gone
 	}
 	s.submit(call, size, func(r entity.Result) {
-		s.hub.Requests.Charge(ratelimit.UserOf(s.caller).Calling(m), s.policy, r, s.hub.Now)
+		s.hub.Requests.Charge(ratelimit.UserOf(s.caller).ForMethod(m), s.policy, r, s.hub.Now)
 		s.answer(id, m, r)
 		if m.ReadOnly() || r.Err != nil {
 			s.hub.flush() // Released is not called after it.
@@ -271,12 +271,12 @@ func (s *Session) answer(id uint32, m *entity.Method, r entity.Result) {
 			return s.protocol.AppendError(dst, id, r.Err.Code.Wire(), r.Err.Code.Temporary(), r.Err.Msg)
 		})
 	}
-	s.hub.metrics.answered(m, r.Err)
+	s.hub.metrics.countResult(m, r.Err)
 	s.mu.Lock()
 	defer s.unlock()
 	switch {
 	case s.state == closed:
-	case !s.out.takesReply(len(b.b)):
+	case !s.out.acceptsReply(len(b.b)):
 		s.end(Slow, "")
 	default:
 		s.out.append(b.b, 1)
@@ -301,15 +301,15 @@ func (s *Session) appendResult(dst []byte, id uint32, m *entity.Method, reply pr
 func (s *Session) submit(c *entity.Call, size int, done func(entity.Result)) {
 	h, user := s.hub, ratelimit.UserOf(c.Caller)
 	size += c.Method.Borrows
-	if refused := h.Requests.Hold(user, size); refused != nil {
+	if refused := h.Requests.ReserveMemory(user, size); refused != nil {
 		done(entity.Result{Err: refused})
 		return
 	}
 	begin := h.Now()
 	h.backend.Submit(c, func(r entity.Result) {
-		defer s.caught()
-		h.Requests.LetGo(user, size)
-		h.metrics.took(c.Method, h.Now().Sub(begin))
+		defer s.recoverPanic()
+		h.Requests.ReleaseMemory(user, size)
+		h.metrics.observeLatency(c.Method, h.Now().Sub(begin))
 		done(r)
 	})
 }
@@ -319,10 +319,10 @@ func (s *Session) submit(c *entity.Call, size int, done func(entity.Result)) {
 // requests in an endless loop reaches this limit within a second.
 const maxRefusals = 1000
 
-// grant reports whether the user may send another request. It counts the requests of all
+// allowRequest reports whether the user may send another request. It counts the requests of all
 // their connections. The caller holds mu.
-func (s *Session) grant(m *entity.Method) bool {
-	user := ratelimit.UserOf(s.caller).Calling(m)
+func (s *Session) allowRequest(m *entity.Method) bool {
+	user := ratelimit.UserOf(s.caller).ForMethod(m)
 	if s.hub.Requests.Take(user, s.policy, s.hub.Now()) > 0 {
 		return false
 	}
@@ -330,35 +330,35 @@ func (s *Session) grant(m *entity.Method) bool {
 	return true
 }
 
-// urgent reports whether the device may send an urgent request although its user has
+// allowUrgent reports whether the device may send an urgent request although its user has
 // reached the limit.
-func (s *Session) urgent(m *entity.Method) bool {
+func (s *Session) allowUrgent(m *entity.Method) bool {
 	return m != nil && m.Urgent && s.hub.Requests.Take(ratelimit.DeviceOf(s.caller), s.policy, s.hub.Now()) == 0
 }
 
-// caught is deferred. It recovers from a panic and ends only this session, so that the
+// recoverPanic is deferred. It recovers from a panic and ends only this session, so that the
 // caller can continue with the others. It logs only the type of the panic's value,
 // because the value may contain a part of a message.
-func (s *Session) caught() {
+func (s *Session) recoverPanic() {
 	if r := recover(); r != nil {
-		s.hub.panicked(r)
-		s.abandon()
+		s.hub.logPanic(r)
+		s.abort()
 	}
 }
 
-// abandon ends the session after a panic. If that panics too, it is only logged.
-func (s *Session) abandon() {
+// abort ends the session after a panic. If that panics too, it is only logged.
+func (s *Session) abort() {
 	defer func() {
 		if r := recover(); r != nil {
-			s.hub.panicked(r)
+			s.hub.logPanic(r)
 		}
 	}()
 	s.Disconnect(ServerError)
 	s.hub.flush()
 }
 
-// panicked logs and counts a panic.
-func (h *Hub) panicked(r any) {
+// logPanic logs and counts a panic.
+func (h *Hub) logPanic(r any) {
 	h.Log.Error("a session panicked", "panic", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
 	h.metrics.panics.Inc()
 }

@@ -28,8 +28,8 @@ import (
 //	stand     the reply has the position of each channel; events that arrived
 //	          meanwhile have only moved heads, and are read like missed ones
 
-// A joining is a session that is connecting.
-type joining struct {
+// A connectAttempt is a session that is connecting.
+type connectAttempt struct {
 	*Session
 	command uint32 // the id of the connect command
 	token   time.Time
@@ -66,19 +66,19 @@ func (s *Session) connect(cmd *protocol.Command) {
 		s.refuse(cmd.Id, entity.Errorf(entity.Exhausted, "you connect too often; try again in a few seconds"))
 		return
 	}
-	device, dialect, refusal := s.describe(req)
+	device, dialect, refusal := s.parseClientInfo(req)
 	if refusal != nil {
 		s.refuse(cmd.Id, refusal)
 		return
 	}
-	j := &joining{
+	a := &connectAttempt{
 		Session: s, command: cmd.Id, token: lease.Expires, sent: req.Subs,
 	}
-	s.trust.Store(lease.Trust)
+	s.keyStatus.Store(lease.KeyStatus)
 	if !s.identify(caller, policy, dialect) {
 		return
 	}
-	s.connectDevice(lease, device, j.known)
+	s.connectDevice(lease, device, a.onRegistered)
 }
 
 // connectDevice registers the user and their device. That is refused if the device was
@@ -118,10 +118,10 @@ func (s *Session) identify(caller entity.Caller, policy *entity.Policy, dialect 
 	return s.state == connecting
 }
 
-// A description is the data about a client that it sends in connect.data. It is always
+// A clientInfo is the data about a client that it sends in connect.data. It is always
 // JSON, because SDKs keep it as long as the program runs. Unknown fields are ignored,
 // because they may be for newer servers.
-type description struct {
+type clientInfo struct {
 	Model   string `json:"model"`
 	OS      string `json:"os"`
 	SDK     string `json:"sdk"`
@@ -129,10 +129,10 @@ type description struct {
 	Payload string `json:"payload"`
 }
 
-// describe reads connect.data. If the client does not name its SDK there, the name and
+// parseClientInfo reads connect.data. If the client does not name its SDK there, the name and
 // version from the connect command are used.
-func (s *Session) describe(req *protocol.ConnectRequest) (*pb.ConnectDeviceRequest, wire.Dialect, *entity.Error) {
-	var d description
+func (s *Session) parseClientInfo(req *protocol.ConnectRequest) (*pb.ConnectDeviceRequest, wire.Dialect, *entity.Error) {
+	var d clientInfo
 	if len(req.Data) > 0 {
 		if err := json.Unmarshal(req.Data, &d); err != nil {
 			return nil, wire.Dialect{}, entity.Errorf(entity.Invalid,
@@ -191,68 +191,68 @@ func (s *Session) refuseToken(id uint32, err *entity.Error) {
 	}
 }
 
-// known continues after the registration of the user and their device.
-func (j *joining) known(r entity.Result) {
+// onRegistered continues after the registration of the user and their device.
+func (a *connectAttempt) onRegistered(r entity.Result) {
 	if r.Err != nil {
-		if !j.ousted(r.Err) {
-			j.refuse(j.command, r.Err)
+		if !a.endIfSignedOut(r.Err) {
+			a.refuse(a.command, r.Err)
 		}
-		j.hub.flush()
+		a.hub.flush()
 		return
 	}
-	tooMany, came, ok := j.enter()
+	tooMany, came, ok := a.joinHub()
 	if !ok {
 		return
 	}
-	if j.hub.tellOthers(j.caller); came {
-		j.hub.tellPresence(keyOf(j.caller))
+	if a.hub.broadcastPresence(a.caller); came {
+		a.hub.reportPresence(keyOf(a.caller))
 	}
 	if tooMany != nil {
 		tooMany.Disconnect(TooManySessions)
 	}
-	j.hub.backend.InitialPositions(j.caller, j.gone, j.heard(), j.stand)
+	a.hub.backend.InitialPositions(a.caller, a.gone, a.clientPositions(), a.onWelcome)
 }
 
-// heard returns the last seq of each log that the client has received, according to the
+// clientPositions returns the last seq of each log that the client has received, according to the
 // client.
-func (j *joining) heard() map[entity.Ref]uint64 {
-	heard := make(map[entity.Ref]uint64, len(j.sent))
-	for name, sub := range j.sent {
-		if ref, ok := j.hub.parseChannel(name, j.caller); ok {
+func (a *connectAttempt) clientPositions() map[entity.Ref]uint64 {
+	heard := make(map[entity.Ref]uint64, len(a.sent))
+	for name, sub := range a.sent {
+		if ref, ok := a.hub.parseChannel(name, a.caller); ok {
 			heard[ref] = sub.Offset
 		}
 	}
 	return heard
 }
 
-// enter adds the session to the hub's index, unless the session has ended. tooMany is a
+// joinHub adds the session to the hub's index, unless the session has ended. tooMany is a
 // session that must be closed to make room. came means that the user was offline before,
 // which has to be reported.
-func (j *joining) enter() (tooMany *Session, came, ok bool) {
-	j.mu.Lock() // Otherwise the session could close meanwhile and stay in the index.
-	defer j.mu.Unlock()
-	if j.state != connecting {
+func (a *connectAttempt) joinHub() (tooMany *Session, came, ok bool) {
+	a.mu.Lock() // Otherwise the session could close meanwhile and stay in the index.
+	defer a.mu.Unlock()
+	if a.state != connecting {
 		return nil, false, false
 	}
-	tooMany, came = j.hub.register(j.Session)
+	tooMany, came = a.hub.register(a.Session)
 	return tooMany, came, true
 }
 
-// stand replies to the connect command after the positions were read.
-func (j *joining) stand(w entity.InitialPositions) {
-	defer j.hub.flush()
-	defer j.caught()
+// onWelcome replies to the connect command after the positions were read.
+func (a *connectAttempt) onWelcome(w entity.InitialPositions) {
+	defer a.hub.flush()
+	defer a.recoverPanic()
 	for _, p := range w.Positions {
 		// If a channel is missing in the reply, the client assumes that the user may not
 		// read it any more.
-		if p.Err != nil && (p.Err.Code.Temporary() || p.Ref == j.caller.Ref()) {
-			j.refuse(j.command, &entity.Error{Code: entity.Overloaded, Msg: p.Err.Msg})
+		if p.Err != nil && (p.Err.Code.Temporary() || p.Ref == a.caller.Ref()) {
+			a.refuse(a.command, &entity.Error{Code: entity.Overloaded, Msg: p.Err.Msg})
 			return
 		}
 	}
-	if j.answerConnect(w, j.hub.Now()) {
-		j.hub.metrics.connected.Inc()
-		j.goOn()
+	if a.answerConnect(w, a.hub.Now()) {
+		a.hub.metrics.connected.Inc()
+		a.runPending()
 	}
 }
 
@@ -261,123 +261,123 @@ func (j *joining) stand(w entity.InitialPositions) {
 var moreConversations = []byte(`{"more":true}`)
 
 // answerConnect adds the channels and queues the reply, unless the session has ended.
-func (j *joining) answerConnect(w entity.InitialPositions, now time.Time) bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.state != connecting {
+func (a *connectAttempt) answerConnect(w entity.InitialPositions, now time.Time) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.state != connecting {
 		return false
 	}
-	j.id = newClientID()
+	a.id = newClientID()
 	result := &protocol.ConnectResult{
-		Client: j.id.String(), Version: j.hub.Version,
-		Expires: true, Ttl: secondsUntil(j.token, now), Subs: make(map[string]*protocol.SubscribeResult, len(w.Positions)),
-		Ping: uint32((PingEvery.Of(j.policy) + time.Second - 1) / time.Second), Pong: true,
+		Client: a.id.String(), Version: a.hub.Version,
+		Expires: true, Ttl: secondsUntil(a.token, now), Subs: make(map[string]*protocol.SubscribeResult, len(w.Positions)),
+		Ping: uint32((PingEvery.Of(a.policy) + time.Second - 1) / time.Second), Pong: true,
 	}
-	ended := j.placeAll(w.Positions, result.Subs)
-	if w.More || j.missed {
+	ended := a.positionAll(w.Positions, result.Subs)
+	if w.More || a.missed {
 		result.Data = moreConversations
 	}
-	j.reply(&protocol.Reply{Id: j.command, Connect: result})
-	for name := range j.sent {
+	a.reply(&protocol.Reply{Id: a.command, Connect: result})
+	for name := range a.sent {
 		// A channel that is missing in the reply has ended. Most SDKs handle that, but
 		// centrifuge-go needs an `unsubscribe` push.
-		if _, ok := j.hub.parseChannel(name, j.caller); !ok || result.Subs[name] != nil {
+		if _, ok := a.hub.parseChannel(name, a.caller); !ok || result.Subs[name] != nil {
 			continue
 		}
 		code, over := ended[name]
 		if !over {
 			code = unsubscribedIdle // There was no room for it.
 		}
-		j.pushUnsubscribe(name, code)
+		a.pushUnsubscribe(name, code)
 	}
-	j.makeRoom(0, false)
-	j.behind = true
-	j.expiresAt = j.token.Add(entity.TokenLeeway.Of(j.policy)).UnixMilli()
+	a.makeRoom(0, false)
+	a.behind = true
+	a.expiresAt = a.token.Add(entity.TokenLeeway.Of(a.policy)).UnixMilli()
 	// The first ping is sent at a random moment of the interval's second half, so that
 	// sessions that connected together are not pinged together.
-	j.pingAt = now.Add(PingEvery.Of(j.policy)/2 + rand.N(PingEvery.Of(j.policy)/2)).UnixMilli()
-	j.schedule()
+	a.pingAt = now.Add(PingEvery.Of(a.policy)/2 + rand.N(PingEvery.Of(a.policy)/2)).UnixMilli()
+	a.schedule()
 	return true
 }
 
-// placeAll sets the positions of the channels of a connecting client and adds them to
+// positionAll sets the positions of the channels of a connecting client and adds them to
 // subs. For the other channels it returns why they have ended. The caller holds mu.
-func (j *joining) placeAll(positions []entity.Position, subs map[string]*protocol.SubscribeResult) (ended map[string]uint32) {
+func (a *connectAttempt) positionAll(positions []entity.Position, subs map[string]*protocol.SubscribeResult) (ended map[string]uint32) {
 	ended = map[string]uint32{}
-	returns := j.sent[j.hub.Registry.Channel(j.caller.Ref(), j.caller.User)] != nil
-	j.quiet = make([]quiet, 0, len(positions)-1)
+	returns := a.sent[a.hub.Registry.Channel(a.caller.Ref(), a.caller.User)] != nil
+	a.compact = make([]compactChannel, 0, len(positions)-1)
 	results := make([]protocol.SubscribeResult, len(positions)) // This makes 1 allocation instead of 200 (BenchmarkLogin).
-	published := j.hub.backend.Published()
+	published := a.hub.backend.Published()
 	for i, p := range positions {
-		name, result := j.hub.Registry.Channel(p.Ref, j.caller.User), &results[i]
-		request := j.sent[name]
+		name, result := a.hub.Registry.Channel(p.Ref, a.caller.User), &results[i]
+		request := a.sent[name]
 		// The conversation may have become large after its position was read. Then later
 		// events went only to watchers.
-		p.PushToMembers = p.PushToMembers && !j.hub.holders.has(p.Ref)
+		p.PushToMembers = p.PushToMembers && !a.hub.subscribers.has(p.Ref)
 		switch {
-		case request == nil && p.JoinSeq > j.own.pos:
-			result = j.placeNew(p)
-		case p.Revision <= published && j.isQuiet(p, request):
-			j.quiet = append(j.quiet, quietOf(idOf(p.Ref), p.Head))
-			j.hub.holders.hold(p.Ref, j.Session)
+		case request == nil && p.JoinSeq > a.own.pos:
+			result = a.positionNew(p)
+		case p.Revision <= published && a.isUpToDate(p, request):
+			a.compact = append(a.compact, newCompactChannel(idOf(p.Ref), p.Head))
+			a.hub.subscribers.add(p.Ref, a.Session)
 			result.Recoverable, result.Positioned, result.Epoch, result.Offset = true, true, p.Epoch, p.Head
 			result.WasRecovering = request.GetRecover()
 			result.Recovered = request.GetRecover() && request.Epoch == p.Epoch
 		default:
-			result = j.placeOne(p, request)
+			result = a.positionOne(p, request)
 		}
 		if result == nil {
-			ended[name] = whyOver(p)
+			ended[name] = unsubscribeCode(p)
 			continue
 		}
 		subs[name] = result
 		// A returning client that does not mention a channel may have missed events in it.
 		// For example, its last session may have had no room for the channel.
-		j.missed = j.missed || returns && request == nil && p.JoinSeq <= j.own.pos
+		a.missed = a.missed || returns && request == nil && p.JoinSeq <= a.own.pos
 	}
-	slices.Reverse(j.quiet) // The backend returns the most active first.
+	slices.Reverse(a.compact) // The backend returns the most active first.
 	return ended
 }
 
-// isQuiet reports whether the client has everything in the log, and the session has
+// isUpToDate reports whether the client has everything in the log, and the session has
 // received no event of it since. The caller holds mu.
-func (j *joining) isQuiet(p entity.Position, request *protocol.SubscribeRequest) bool {
-	return idOf(p.Ref).fitsQuiet() && p.Err == nil && p.PushToMembers && !p.Ended && (request == nil || request.Offset == p.Head) && j.find(p.Ref) == nil
+func (a *connectAttempt) isUpToDate(p entity.Position, request *protocol.SubscribeRequest) bool {
+	return idOf(p.Ref).fitsCompact() && p.Err == nil && p.PushToMembers && !p.Ended && (request == nil || request.Offset == p.Head) && a.find(p.Ref) == nil
 }
 
-// placeNew sets the position of a conversation that the user joined while the client was
+// positionNew sets the position of a conversation that the user joined while the client was
 // disconnected, so that the client receives everything since then. The caller holds mu.
-func (j *joining) placeNew(p entity.Position) *protocol.SubscribeResult {
-	result := j.placeOne(p, &protocol.SubscribeRequest{Recover: true, Epoch: p.Epoch, Offset: p.Since})
+func (a *connectAttempt) positionNew(p entity.Position) *protocol.SubscribeResult {
+	result := a.positionOne(p, &protocol.SubscribeRequest{Recover: true, Epoch: p.Epoch, Offset: p.Since})
 	if result != nil {
-		j.missed = j.missed || !result.Recovered
+		a.missed = a.missed || !result.Recovered
 		result.WasRecovering, result.Recovered = false, false
 	}
 	return result
 }
 
-// placeOne calls place for a channel that the session may not have yet. The caller holds
+// positionOne calls place for a channel that the session may not have yet. The caller holds
 // mu.
-func (j *joining) placeOne(p entity.Position, request *protocol.SubscribeRequest) *protocol.SubscribeResult {
-	if j.find(p.Ref) == nil {
+func (a *connectAttempt) positionOne(p entity.Position, request *protocol.SubscribeRequest) *protocol.SubscribeResult {
+	if a.find(p.Ref) == nil {
 		// Events for watchers have not reached this session yet, so the position must be
 		// read again.
-		j.request(p.Ref).doubted = !p.PushToMembers
+		a.request(p.Ref).needsRecheck = !p.PushToMembers
 	}
-	result := j.place(p, request)
+	result := a.setPosition(p, request)
 	if result != nil {
-		j.hush(j.find(p.Ref), p.Revision)
+		a.tryCompact(a.find(p.Ref), p.Revision)
 	}
 	return result
 }
 
-// place sets the position of a channel that was requested: the client's position if the
+// setPosition sets the position of a channel that was requested: the client's position if the
 // missed events can be sent, otherwise the head. It returns nil if the user may not read
 // the log, or has left and received everything. Then the client does not have the channel
 // any more. The caller holds mu.
-func (s *Session) place(p entity.Position, request *protocol.SubscribeRequest) *protocol.SubscribeResult {
+func (s *Session) setPosition(p entity.Position, request *protocol.SubscribeRequest) *protocol.SubscribeResult {
 	c := s.find(p.Ref)
-	head, ended := c.stands(p)
+	head, ended := c.visibleHead(p)
 	recovered := request.GetRecover() && request.GetEpoch() == p.Epoch &&
 		request.GetOffset() <= p.Head && p.Head-request.GetOffset() <= s.hub.MaxRecover && request.GetOffset()+1 >= p.Floor
 	pos := min(p.Head, head)
@@ -385,18 +385,18 @@ func (s *Session) place(p entity.Position, request *protocol.SubscribeRequest) *
 		pos = request.GetOffset()
 	}
 	if request.GetRecover() && request.GetEpoch() == p.Epoch && request.GetOffset() > p.Head {
-		s.hub.ahead()
+		s.hub.reportClientAhead()
 	}
 	switch {
 	case p.Err != nil, p.RoomAccess != nil && !c.watched: // Only a subscribe command enters a room.
-		s.displace(c)
+		s.dropUnreadable(c)
 		return nil
 	case ended && pos == head: // The user has left, and the client has everything.
 		s.forget(c)
 		return nil
 	}
-	c.pos, c.head, c.used = pos, head, s.tickle()
-	c.stage, c.ending = known, ended
+	c.pos, c.head, c.used = pos, head, s.nextActivity()
+	c.stage, c.ending = stageKnown, ended
 	s.noteEnd(p)
 	s.behind = true
 	return &protocol.SubscribeResult{
@@ -405,40 +405,40 @@ func (s *Session) place(p entity.Position, request *protocol.SubscribeRequest) *
 	}
 }
 
-// whyOver returns the code of the `unsubscribe` push for a channel that has ended according
+// unsubscribeCode returns the code of the `unsubscribe` push for a channel that has ended according
 // to its position.
-func whyOver(p entity.Position) uint32 {
+func unsubscribeCode(p entity.Position) uint32 {
 	if p.Err != nil && p.Err.Code != entity.NotFound {
 		return unsubscribedBroken
 	}
 	return unsubscribedLeft
 }
 
-// stands returns the head of a log for the user, and whether the log ends there for them.
+// visibleHead returns the head of a log for the user, and whether the log ends there for them.
 // p may be older than the events that the channel has received since it was requested.
-func (c *channel) stands(p entity.Position) (head uint64, ended bool) {
+func (c *channel) visibleHead(p entity.Position) (head uint64, ended bool) {
 	switch {
 	case c.ending && p.JoinSeq != 0:
 		return c.head, true // The user has left, but their own log did not say so yet when p was read.
 	case c.ending:
 		// The user has left, unless p is newer than that and says that they are back.
 		return max(c.head, p.Head), p.Ended || p.Head < c.head
-	case p.Ended && c.pos == unplaced:
+	case p.Ended && c.pos == noPosition:
 		return p.Head, true // Later events were for other users.
 	default:
 		return max(c.head, p.Head), false // Even if p says that the user has left, a later event has named them, so they are back.
 	}
 }
 
-// displace ends a requested channel that the user may not read. But if an event has named
+// dropUnreadable ends a requested channel that the user may not read. But if an event has named
 // the user since, they have joined after the position was read. Then the channel stays,
 // and the client is told about it. The caller holds mu.
-func (s *Session) displace(c *channel) {
-	if c.pos == unplaced {
+func (s *Session) dropUnreadable(c *channel) {
+	if c.pos == noPosition {
 		s.forget(c)
 		return
 	}
-	c.stage, c.watched, s.behind = fresh, false, true
+	c.stage, c.watched, s.behind = stageUnannounced, false, true
 }
 
 // secondsUntil returns the remaining life of a token for SDKs: in whole seconds, and at
@@ -447,9 +447,9 @@ func secondsUntil(t, now time.Time) uint32 {
 	return uint32(max(1, min(t.Sub(now)/time.Second, 1<<31)))
 }
 
-// goOn runs the commands that arrived while the session was connecting, in order. After
+// runPending runs the commands that arrived while the session was connecting, in order. After
 // that, commands run as soon as they arrive.
-func (s *Session) goOn() {
+func (s *Session) runPending() {
 	for {
 		s.mu.Lock()
 		if s.state != connecting || len(s.waiting) == 0 {

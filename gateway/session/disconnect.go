@@ -29,7 +29,7 @@ var (
 	BadRequest      = &Disconnect{"bad_request", 3501, "the client violated the protocol", true}
 	Stale           = &Disconnect{"stale", 3502, "the connect command did not arrive in time", true}
 	TooManySessions = &Disconnect{"too_many_sessions", 3504, "newer sessions of the same user have replaced this one", true}
-	NotOffered      = &Disconnect{"not_offered", 3508, "this server does not support the send command; use rpc", true}
+	Unsupported     = &Disconnect{"not_offered", 3508, "this server does not support the send command; use rpc", true}
 	TooManyRequests = &Disconnect{"too_many_requests", 3509, "the client keeps sending although its requests are refused", true}
 
 	// TooLarge is for a message that is too large to be skipped. It is terminal, because
@@ -41,18 +41,18 @@ var (
 	// Restricted is for a user who does not meet a requirement of their tenant, at once or
 	// when they connect. An app should call Devices.Requirements over HTTP.
 	Restricted = &Disconnect{"restricted", 4503, "you have to do something before you can use this server; the app shows it", true}
-	// Crowded is for a large first message that arrives while unauthenticated connections
+	// Overloaded is for a large first message that arrives while unauthenticated connections
 	// already use all memory that they may use. The same message is accepted later.
-	Crowded = &Disconnect{"crowded", 4010, "too many connections are signing in; connect again", false}
-	// Pinging is not terminal, because the user can do nothing about it, and the cause
+	Overloaded = &Disconnect{"crowded", 4010, "too many connections are signing in; connect again", false}
+	// TooManyPings is not terminal, because the user can do nothing about it, and the cause
 	// may be their network.
-	Pinging = &Disconnect{"pinging", 4011, "the client sent too many pings", false}
-	// DisconnectAll is for a node of a cluster that has had no leader for some seconds.
-	CutOff = &Disconnect{"cut_off", 4012, "this server cannot reach the others of its cluster; connect again", false}
+	TooManyPings = &Disconnect{"pinging", 4011, "the client sent too many pings", false}
+	// NoLeader is for a node of a cluster that has had no leader for some seconds.
+	NoLeader = &Disconnect{"cut_off", 4012, "this server cannot reach the others of its cluster; connect again", false}
 
-	// Exposed is for a token that would be sent unencrypted over a network. It is
+	// Unencrypted is for a token that would be sent unencrypted over a network. It is
 	// terminal, because the client would send the token again after each reconnect.
-	Exposed = &Disconnect{"exposed", 4501, "this address is not encrypted, so nobody can sign in here; connect with TLS (wss://, https://)", true}
+	Unencrypted = &Disconnect{"exposed", 4501, "this address is not encrypted, so nobody can sign in here; connect with TLS (wss://, https://)", true}
 
 	BadFrame = &Disconnect{"bad_frame", wire.CloseProtocol, "a frame breaks RFC 6455", false}
 	BadKind  = &Disconnect{"bad_kind", wire.CloseUnsupported, "a text frame instead of a binary one, or the reverse", false}
@@ -65,8 +65,8 @@ var gone = &Disconnect{Name: "gone"}
 // disconnects has all reasons for which the server ends a session.
 var disconnects = []*Disconnect{
 	Shutdown, ServerError, Expired, Slow, NoPong,
-	InvalidToken, BadRequest, Stale, TooManySessions, NotOffered, TooManyRequests,
-	TooLarge, SignedOut, Restricted, Crowded, Pinging, CutOff, Exposed, BadFrame, BadKind, NotUTF8,
+	InvalidToken, BadRequest, Stale, TooManySessions, Unsupported, TooManyRequests,
+	TooLarge, SignedOut, Restricted, Overloaded, TooManyPings, NoLeader, Unencrypted, BadFrame, BadKind, NotUTF8,
 }
 
 // disconnectFor returns the Disconnect for an error of package wire.

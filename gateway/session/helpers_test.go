@@ -21,9 +21,9 @@ import (
 	"kith/gateway/wire"
 )
 
-// A world is the environment of a Hub: logs in memory, a clock that the test advances,
+// A fixture is the environment of a Hub: logs in memory, a clock that the test advances,
 // and work that is done when the test says so.
-type world struct {
+type fixture struct {
 	t      testing.TB
 	hub    *Hub
 	now    time.Time
@@ -32,10 +32,10 @@ type world struct {
 	work   []func()       // pending work of the backend, in order
 	calls  []*entity.Call // without those about presence
 	reply  func(c *entity.Call) entity.Result
-	out    *entity.Error // the error for every device that connects
-	hidden int           // events that each page says it has passed
-	full   bool          // the backend refuses reads
-	trust  *auth.Trust   // the Trust of the next tokens
+	out    *entity.Error   // the error for every device that connects
+	hidden int             // events that each page says it has passed
+	full   bool            // the backend refuses reads
+	trust  *auth.KeyStatus // the Trust of the next tokens
 	stamp  uint64
 	came   map[entity.Ref]map[uint64]entity.Subscription // which conversations each user has joined, according to their own log
 }
@@ -51,27 +51,27 @@ type eventLog struct {
 	room   map[string]*entity.RoomAccess
 }
 
-func newWorld(t testing.TB, configure ...func(*Config)) *world {
-	w := &world{t: t, now: time.UnixMilli(1_700_000_000_000), logs: map[entity.Ref]*eventLog{}}
-	w.policy, _ = entity.Profile("dev")
-	w.reply = func(*entity.Call) entity.Result { return entity.Result{Reply: &pb.SendResponse{Seq: 1}} }
+func newFixture(t testing.TB, configure ...func(*Config)) *fixture {
+	fx := &fixture{t: t, now: time.UnixMilli(1_700_000_000_000), logs: map[entity.Ref]*eventLog{}}
+	fx.policy, _ = entity.Profile("dev")
+	fx.reply = func(*entity.Call) entity.Result { return entity.Result{Reply: &pb.SendResponse{Seq: 1}} }
 	registry, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg := Config{Registry: registry, Version: "test", Now: func() time.Time { return w.now }}
+	cfg := Config{Registry: registry, Version: "test", Now: func() time.Time { return fx.now }}
 	for _, f := range configure {
 		f(&cfg)
 	}
-	if w.hub, err = NewHub(cfg); err != nil {
+	if fx.hub, err = NewHub(cfg); err != nil {
 		t.Fatal(err)
 	}
-	w.hub.Serve(w, w)
-	return w
+	fx.hub.Serve(fx, fx)
+	return fx
 }
 
 // Verify accepts tokens of the form "tenant user device [seconds]".
-func (w *world) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
+func (fx *fixture) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
 	var tenant entity.Tenant
 	var user, device string
 	life := 3600
@@ -81,63 +81,63 @@ func (w *world) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) 
 	if life <= 0 {
 		return entity.Caller{}, auth.Lease{}, auth.ErrExpired
 	}
-	return caller(tenant, user, device), auth.Lease{Expires: w.now.Add(time.Duration(life) * time.Second), Trust: w.trust}, nil
+	return caller(tenant, user, device), auth.Lease{Expires: fx.now.Add(time.Duration(life) * time.Second), KeyStatus: fx.trust}, nil
 }
 
 func caller(t entity.Tenant, user, device string) entity.Caller {
 	return entity.UserCaller(t, user, device)
 }
 
-func (w *world) Policy(t entity.Tenant) *entity.Policy {
+func (fx *fixture) Policy(t entity.Tenant) *entity.Policy {
 	if t > 2 {
 		return nil
 	}
-	return &w.policy
+	return &fx.policy
 }
 
-func (w *world) Submit(c *entity.Call, done func(entity.Result)) {
-	if c.Method != w.hub.presence.method {
-		w.calls = append(w.calls, c)
+func (fx *fixture) Submit(c *entity.Call, done func(entity.Result)) {
+	if c.Method != fx.hub.presence.method {
+		fx.calls = append(fx.calls, c)
 	}
-	w.work = append(w.work, func() {
-		if c.Method.Name == connectMethod && w.out != nil && w.out.Code == entity.Restricted {
-			done(entity.Result{Reply: &pb.ConnectDeviceResponse{Required: w.out.Msg}})
+	fx.work = append(fx.work, func() {
+		if c.Method.Name == connectMethod && fx.out != nil && fx.out.Code == entity.Restricted {
+			done(entity.Result{Reply: &pb.ConnectDeviceResponse{Required: fx.out.Msg}})
 			return
 		}
-		if c.Method.Name == connectMethod && w.out != nil {
-			done(entity.Result{Err: w.out})
+		if c.Method.Name == connectMethod && fx.out != nil {
+			done(entity.Result{Err: fx.out})
 			return
 		}
 		if c.Method.Name == connectMethod {
-			if w.logs[c.To] == nil {
-				w.emit(c.To, c.Caller.User, &pb.UserCreated{})
+			if fx.logs[c.To] == nil {
+				fx.emit(c.To, c.Caller.User, &pb.UserCreated{})
 			}
 			done(entity.Result{Reply: &pb.ConnectDeviceResponse{}})
 			return
 		}
-		done(w.reply(c))
+		done(fx.reply(c))
 	})
 }
 
-func (w *world) Positions(viewer entity.Caller, _ func() bool, refs []entity.Ref, done func([]entity.Position)) {
+func (fx *fixture) Positions(viewer entity.Caller, _ func() bool, refs []entity.Ref, done func([]entity.Position)) {
 	all := make([]entity.Position, len(refs))
-	if w.full {
+	if fx.full {
 		for i, ref := range refs {
 			all[i] = entity.Position{Ref: ref, Err: entity.Errorf(entity.Overloaded, "too many wait")}
 		}
 		done(all)
 		return
 	}
-	w.work = append(w.work, func() {
+	fx.work = append(fx.work, func() {
 		for i, ref := range refs {
-			all[i] = w.position(viewer, ref)
+			all[i] = fx.position(viewer, ref)
 		}
-		w.work = append(w.work, func() { done(all) }) // Other things may happen between the read and the answer.
+		fx.work = append(fx.work, func() { done(all) }) // Other things may happen between the read and the answer.
 	})
 }
 
-func (w *world) position(viewer entity.Caller, ref entity.Ref) entity.Position {
-	l := w.logs[ref]
+func (fx *fixture) position(viewer entity.Caller, ref entity.Ref) entity.Position {
+	l := fx.logs[ref]
 	if l == nil || len(l.reach[viewer.User]) == 0 {
 		return entity.Position{Ref: ref, Err: entity.Errorf(entity.NotFound, "there is no such log")}
 	}
@@ -145,57 +145,57 @@ func (w *world) position(viewer entity.Caller, ref entity.Ref) entity.Position {
 	return entity.Position{
 		Since: reach.Intervals[len(reach.Intervals)-1].From - 1,
 		Ref:   ref, Head: reach.Last(uint64(len(l.events))), Floor: max(1, l.floor), Epoch: l.epoch,
-		Ended: !present(reach.Intervals), PushToMembers: !l.large, Revision: w.stamp, RoomAccess: l.room[viewer.User],
+		Ended: !present(reach.Intervals), PushToMembers: !l.large, Revision: fx.stamp, RoomAccess: l.room[viewer.User],
 	}
 }
 
 // Published returns the last stamp, because everything is published at once.
-func (w *world) Published() uint64 { return w.stamp }
+func (fx *fixture) Published() uint64 { return fx.stamp }
 
 // InitialPositions uses the rows of the conversations instead of the user's own rows. The user
 // joined each conversation when their own log has an event about that, or else before the
 // test began.
-func (w *world) InitialPositions(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
+func (fx *fixture) InitialPositions(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	own := []entity.Position{{Ref: viewer.Ref(), Err: entity.Errorf(entity.Overloaded, "too many wait")}}
-	if w.full {
+	if fx.full {
 		done(entity.InitialPositions{Positions: own})
 		return
 	}
-	w.work = append(w.work, func() {
-		welcome := w.welcome(viewer, heard)
-		w.work = append(w.work, func() { done(welcome) })
+	fx.work = append(fx.work, func() {
+		welcome := fx.welcome(viewer, heard)
+		fx.work = append(fx.work, func() { done(welcome) })
 	})
 }
 
-func (w *world) welcome(viewer entity.Caller, heard map[entity.Ref]uint64) (all entity.InitialPositions) {
-	all.Positions = []entity.Position{w.position(viewer, viewer.Ref())}
+func (fx *fixture) welcome(viewer entity.Caller, heard map[entity.Ref]uint64) (all entity.InitialPositions) {
+	all.Positions = []entity.Position{fx.position(viewer, viewer.Ref())}
 	var latest []entity.Position
-	for ref, l := range w.logs {
+	for ref, l := range fx.logs {
 		_, asked := heard[ref]
-		p := w.position(viewer, ref)
+		p := fx.position(viewer, ref)
 		if ref.Kind == pb.Kind_USER || ref.Tenant != viewer.Tenant || !asked && (p.Err != nil || p.Ended || l.large) {
 			continue
 		}
-		came := w.came[ref][viewer.Number]
+		came := fx.came[ref][viewer.Number]
 		p.JoinSeq = came.JoinSeq
 		latest = append(latest, p)
 	}
 	for ref := range heard {
-		if w.logs[ref] == nil {
-			latest = append(latest, w.position(viewer, ref))
+		if fx.logs[ref] == nil {
+			latest = append(latest, fx.position(viewer, ref))
 		}
 	}
 	slices.SortFunc(latest, func(a, b entity.Position) int {
-		return cmp.Or(cmp.Compare(w.last(b.Ref), w.last(a.Ref)), cmp.Compare(a.Ref.ID, b.Ref.ID))
+		return cmp.Or(cmp.Compare(fx.last(b.Ref), fx.last(a.Ref)), cmp.Compare(a.Ref.ID, b.Ref.ID))
 	})
-	all.More = len(latest) > entity.MaxChannels.Of(&w.policy)
-	all.Positions = append(all.Positions, latest[:min(len(latest), entity.MaxChannels.Of(&w.policy))]...)
+	all.More = len(latest) > entity.MaxChannels.Of(&fx.policy)
+	all.Positions = append(all.Positions, latest[:min(len(latest), entity.MaxChannels.Of(&fx.policy))]...)
 	return all
 }
 
 // last returns the stamp of the last event of a log.
-func (w *world) last(ref entity.Ref) uint64 {
-	if l := w.logs[ref]; l != nil && len(l.events) > 0 {
+func (fx *fixture) last(ref entity.Ref) uint64 {
+	if l := fx.logs[ref]; l != nil && len(l.events) > 0 {
 		return l.events[len(l.events)-1].Revision
 	}
 	return 0
@@ -204,26 +204,26 @@ func (w *world) last(ref entity.Ref) uint64 {
 // present reports whether a user who may read these intervals is currently a member.
 func present(reach []*pb.Interval) bool { return len(reach) > 0 && reach[len(reach)-1].Through == 0 }
 
-func (w *world) Replay(viewer entity.Caller, _ func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
-	if w.full {
+func (fx *fixture) Replay(viewer entity.Caller, _ func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
+	if fx.full {
 		done(entity.Page{Err: entity.Errorf(entity.Overloaded, "too many wait")})
 		return
 	}
-	w.work = append(w.work, func() {
-		page := w.replay(viewer, ref, after, limit)
-		w.work = append(w.work, func() { done(page) })
+	fx.work = append(fx.work, func() {
+		page := fx.replay(viewer, ref, after, limit)
+		fx.work = append(fx.work, func() { done(page) })
 	})
 }
 
-func (w *world) replay(viewer entity.Caller, ref entity.Ref, after uint64, limit int) entity.Page {
-	l, p := w.logs[ref], w.position(viewer, ref)
+func (fx *fixture) replay(viewer entity.Caller, ref entity.Ref, after uint64, limit int) entity.Page {
+	l, p := fx.logs[ref], fx.position(viewer, ref)
 	if p.Err != nil {
 		return entity.Page{Err: p.Err}
 	}
 	if after+1 < l.floor {
 		return entity.Page{Err: entity.Errorf(entity.Expired, "the events are no longer stored")}
 	}
-	page := entity.Page{Through: after, Hidden: w.hidden}
+	page := entity.Page{Through: after, Hidden: fx.hidden}
 	for _, e := range l.events[min(after, p.Head):p.Head] {
 		if len(page.Events) == limit {
 			page.More = true
@@ -249,37 +249,37 @@ func hole(ref entity.Ref, through uint64) *entity.Event {
 }
 
 // settle does all pending work of the backend, and the work that follows from it.
-func (w *world) settle() {
-	for len(w.work) > 0 {
-		next := w.work[0]
-		w.work = w.work[1:]
+func (fx *fixture) settle() {
+	for len(fx.work) > 0 {
+		next := fx.work[0]
+		fx.work = fx.work[1:]
 		next()
 	}
 }
 
 // do does the first pending work of the backend.
-func (w *world) do() {
-	w.t.Helper()
-	if len(w.work) == 0 {
-		w.t.Fatal("the backend has no pending work")
+func (fx *fixture) do() {
+	fx.t.Helper()
+	if len(fx.work) == 0 {
+		fx.t.Fatal("the backend has no pending work")
 	}
-	next := w.work[0]
-	w.work = w.work[1:]
+	next := fx.work[0]
+	fx.work = fx.work[1:]
 	next()
 }
 
 // emit appends an event to a log, and publishes it to those who may read it, or to the
 // watchers of a large conversation. Marks change that.
-func (w *world) emit(ref entity.Ref, by string, body proto.Message, marks ...func(*entity.Event)) *entity.Event {
-	l := w.log(ref)
+func (fx *fixture) emit(ref entity.Ref, by string, body proto.Message, marks ...func(*entity.Event)) *entity.Event {
+	l := fx.log(ref)
 	if ref.Kind == pb.Kind_USER && len(l.reach) == 0 {
 		l.reach[by] = entity.FullScope.Intervals
 	}
 	e := event(ref, uint64(len(l.events)+1), body)
-	w.stamp++
-	e.By, e.Revision = by, w.stamp
+	fx.stamp++
+	e.By, e.Revision = by, fx.stamp
 	if joined, ok := body.(*pb.DialogJoined); ok {
-		w.joined(entity.Conversation(ref.Tenant, joined.ConversationId), ref.ID, entity.Subscription{JoinSeq: e.Seq})
+		fx.joined(entity.Conversation(ref.Tenant, joined.ConversationId), ref.ID, entity.Subscription{JoinSeq: e.Seq})
 	}
 	e.Audience = &entity.Audience{Subscribers: l.large}
 	for user, intervals := range l.reach {
@@ -292,19 +292,19 @@ func (w *world) emit(ref entity.Ref, by string, body proto.Message, marks ...fun
 	}
 	slices.Sort(e.Audience.Users)
 	l.events = append(l.events, e)
-	w.hub.Published(e)
-	w.hub.Released()
+	fx.hub.Published(e)
+	fx.hub.Released()
 	return e
 }
 
-func (w *world) joined(ref entity.Ref, user uint64, f entity.Subscription) {
-	if w.came == nil {
-		w.came = map[entity.Ref]map[uint64]entity.Subscription{}
+func (fx *fixture) joined(ref entity.Ref, user uint64, f entity.Subscription) {
+	if fx.came == nil {
+		fx.came = map[entity.Ref]map[uint64]entity.Subscription{}
 	}
-	if w.came[ref] == nil {
-		w.came[ref] = map[uint64]entity.Subscription{}
+	if fx.came[ref] == nil {
+		fx.came[ref] = map[uint64]entity.Subscription{}
 	}
-	w.came[ref][user] = f
+	fx.came[ref][user] = f
 }
 
 // lastOf marks an event as the last one of the log that a user receives.
@@ -321,22 +321,22 @@ func naming(user string) func(*entity.Event) {
 
 // leave makes a user leave a conversation. The conversation's log has an event for that.
 // The user's own log gets its event later.
-func (w *world) leave(ref entity.Ref, user string) {
-	l := w.log(ref)
+func (fx *fixture) leave(ref entity.Ref, user string) {
+	l := fx.log(ref)
 	reach := slices.Clone(l.reach[user])
 	last := len(reach) - 1
 	reach[last] = &pb.Interval{From: reach[last].From, Through: uint64(len(l.events) + 1)}
 	l.reach[user] = reach
-	w.emit(ref, user, &pb.MemberLeft{UserId: user}, lastOf(user))
+	fx.emit(ref, user, &pb.MemberLeft{UserId: user}, lastOf(user))
 }
 
 // join makes a user join a conversation. In a large conversation there is no event for
 // that.
-func (w *world) join(ref entity.Ref, user string) {
-	l := w.log(ref)
+func (fx *fixture) join(ref entity.Ref, user string) {
+	l := fx.log(ref)
 	l.reach[user] = append(slices.Clone(l.reach[user]), &pb.Interval{From: uint64(len(l.events) + 1)})
 	if !l.large {
-		w.emit(ref, user, &pb.MemberJoined{UserId: user})
+		fx.emit(ref, user, &pb.MemberJoined{UserId: user})
 	}
 }
 
@@ -346,49 +346,49 @@ func event(ref entity.Ref, seq uint64, body proto.Message) *entity.Event {
 }
 
 // signal publishes a signal to the members of a log.
-func (w *world) signal(ref entity.Ref) {
-	w.signalTo(ref, slices.Collect(maps.Keys(w.log(ref).reach))...)
+func (fx *fixture) signal(ref entity.Ref) {
+	fx.signalTo(ref, slices.Collect(maps.Keys(fx.log(ref).reach))...)
 }
 
 // signalTo publishes a signal to the given users. If there are none, it goes to the
 // watchers of the log.
-func (w *world) signalTo(ref entity.Ref, users ...string) {
+func (fx *fixture) signalTo(ref entity.Ref, users ...string) {
 	e := event(ref, 0, &pb.MessageRevoked{Seq: 1})
 	e.Audience = &entity.Audience{Subscribers: len(users) == 0}
 	for _, user := range users {
 		naming(user)(e)
 	}
 	slices.Sort(e.Audience.Users)
-	w.hub.Published(e)
-	w.hub.Released()
+	fx.hub.Published(e)
+	fx.hub.Released()
 }
 
-func (w *world) log(ref entity.Ref) *eventLog {
-	if w.logs[ref] == nil {
-		w.logs[ref] = &eventLog{epoch: "e1", reach: map[string][]*pb.Interval{}}
+func (fx *fixture) log(ref entity.Ref) *eventLog {
+	if fx.logs[ref] == nil {
+		fx.logs[ref] = &eventLog{epoch: "e1", reach: map[string][]*pb.Interval{}}
 	}
-	return w.logs[ref]
+	return fx.logs[ref]
 }
 
 // conversation makes a conversation with members and some messages.
-func (w *world) conversation(id uint64, messages int, members ...string) entity.Ref {
+func (fx *fixture) conversation(id uint64, messages int, members ...string) entity.Ref {
 	ref := entity.Conversation(1, id)
 	for _, m := range members {
-		w.log(ref).reach[m] = entity.FullScope.Intervals
+		fx.log(ref).reach[m] = entity.FullScope.Intervals
 	}
 	for range messages {
-		w.say(ref, "hi")
+		fx.say(ref, "hi")
 	}
 	return ref
 }
 
-func (w *world) say(ref entity.Ref, text string) {
-	w.emit(ref, "bob", &pb.MessageSent{Content: pb.TextContent(text)})
+func (fx *fixture) say(ref entity.Ref, text string) {
+	fx.emit(ref, "bob", &pb.MessageSent{Content: pb.TextContent(text)})
 }
 
-// A line is a connection whose other end is the test.
-type line struct {
-	w        *world
+// A fakeConn is a connection whose other end is the test.
+type fakeConn struct {
+	fx       *fixture
 	protocol wire.Protocol
 	session  *Session
 	in       []byte // received by the client, not read yet
@@ -399,34 +399,34 @@ type line struct {
 	watches  map[uint32]string // the channels of subscribe commands, by their ids
 }
 
-func (w *world) open(p wire.Protocol) *line {
-	l := &line{w: w, protocol: p, window: -1, watches: map[uint32]string{}}
-	l.session = w.hub.Open(l, p)
-	return l
+func (fx *fixture) open(p wire.Protocol) *fakeConn {
+	fc := &fakeConn{fx: fx, protocol: p, window: -1, watches: map[uint32]string{}}
+	fc.session = fx.hub.Open(fc, p)
+	return fc
 }
 
-func (l *line) Dirty() { l.dirty.Add(1) }
+func (fc *fakeConn) Dirty() { fc.dirty.Add(1) }
 
-func (l *line) Write(b []byte) int {
-	l.unsent = append(l.unsent, b...)
-	n := len(l.unsent)
-	if l.window >= 0 {
-		n = min(n, l.window)
-		l.window -= n
+func (fc *fakeConn) Write(b []byte) int {
+	fc.unsent = append(fc.unsent, b...)
+	n := len(fc.unsent)
+	if fc.window >= 0 {
+		n = min(n, fc.window)
+		fc.window -= n
 	}
-	l.in = append(l.in, l.unsent[:n]...)
-	l.unsent = append([]byte(nil), l.unsent[n:]...)
-	return len(l.unsent)
+	fc.in = append(fc.in, fc.unsent[:n]...)
+	fc.unsent = append([]byte(nil), fc.unsent[n:]...)
+	return len(fc.unsent)
 }
 
 // send sends commands in one message.
-func (l *line) send(cmds ...*protocol.Command) {
-	l.w.t.Helper()
+func (fc *fakeConn) send(cmds ...*protocol.Command) {
+	fc.fx.t.Helper()
 	var message []byte
 	for i, c := range cmds {
 		var b []byte
 		var err error
-		if l.protocol == wire.JSON {
+		if fc.protocol == wire.JSON {
 			if b, err = protocol.NewJSONCommandEncoder().Encode(c); i > 0 {
 				b = append([]byte{'\n'}, b...)
 			}
@@ -434,120 +434,120 @@ func (l *line) send(cmds ...*protocol.Command) {
 			b, err = protocol.NewProtobufCommandEncoder().Encode(c)
 		}
 		if err != nil {
-			l.w.t.Fatal(err)
+			fc.fx.t.Fatal(err)
 		}
 		message = append(message, b...)
 	}
-	l.session.Receive(message)
+	fc.session.Receive(message)
 	clear(message) // The event loop reads the next connection into it.
 }
 
-func (l *line) next() uint32 {
-	l.commands++
-	return l.commands
+func (fc *fakeConn) next() uint32 {
+	fc.commands++
+	return fc.commands
 }
 
 // connect connects as a user, with the client's positions: "c:5@2" is a channel and the
 // offset, "c:5@2/e0" one with another epoch than e1.
-func (l *line) connect(user string, known ...string) []string {
-	l.w.t.Helper()
-	l.send(l.connectCommand(user, known...))
-	l.w.settle()
-	return l.got()
+func (fc *fakeConn) connect(user string, known ...string) []string {
+	fc.fx.t.Helper()
+	fc.send(fc.connectCommand(user, known...))
+	fc.fx.settle()
+	return fc.got()
 }
 
-func (l *line) connectCommand(user string, known ...string) *protocol.Command {
+func (fc *fakeConn) connectCommand(user string, known ...string) *protocol.Command {
 	req := &protocol.ConnectRequest{Token: "1 " + user + " phone", Subs: map[string]*protocol.SubscribeRequest{}}
 	for _, k := range known {
 		name, at, _ := strings.Cut(k, "@")
-		req.Subs[name] = l.recover("", at)
+		req.Subs[name] = fc.recover("", at)
 	}
-	return &protocol.Command{Id: l.next(), Connect: req}
+	return &protocol.Command{Id: fc.next(), Connect: req}
 }
 
 // recover returns a request for the events after "2", an offset, or after "2/e0", an
 // offset in another epoch than e1.
-func (l *line) recover(channel, at string) *protocol.SubscribeRequest {
-	l.w.t.Helper()
+func (fc *fakeConn) recover(channel, at string) *protocol.SubscribeRequest {
+	fc.fx.t.Helper()
 	at, epoch, other := strings.Cut(at, "/")
 	if !other {
 		epoch = "e1"
 	}
 	sub := &protocol.SubscribeRequest{Channel: channel, Recover: true, Epoch: epoch}
 	if _, err := fmt.Sscan(at, &sub.Offset); err != nil {
-		l.w.t.Fatal(err)
+		fc.fx.t.Fatal(err)
 	}
 	return sub
 }
 
-func (l *line) rpc(method, data string) {
-	l.w.t.Helper()
-	l.send(&protocol.Command{Id: l.next(), Rpc: &protocol.RPCRequest{Method: method, Data: []byte(data)}})
+func (fc *fakeConn) rpc(method, data string) {
+	fc.fx.t.Helper()
+	fc.send(&protocol.Command{Id: fc.next(), Rpc: &protocol.RPCRequest{Method: method, Data: []byte(data)}})
 }
 
 // watch subscribes to a channel; "c:5@2" recovers from an offset.
-func (l *line) watch(channel string) []string {
-	l.w.t.Helper()
-	l.send(l.watchCommand(channel))
-	l.w.settle()
-	return l.got()
+func (fc *fakeConn) watch(channel string) []string {
+	fc.fx.t.Helper()
+	fc.send(fc.watchCommand(channel))
+	fc.fx.settle()
+	return fc.got()
 }
 
-func (l *line) watchCommand(channel string) *protocol.Command {
-	l.w.t.Helper()
+func (fc *fakeConn) watchCommand(channel string) *protocol.Command {
+	fc.fx.t.Helper()
 	name, at, known := strings.Cut(channel, "@")
 	req := &protocol.SubscribeRequest{Channel: name}
 	if known {
-		req = l.recover(name, at)
+		req = fc.recover(name, at)
 	}
-	id := l.next()
-	l.watches[id] = name
+	id := fc.next()
+	fc.watches[id] = name
 	return &protocol.Command{Id: id, Subscribe: req}
 }
 
-func (l *line) unwatch(channel string) []string {
-	l.w.t.Helper()
-	l.send(l.unwatchCommand(channel))
-	return l.got()
+func (fc *fakeConn) unwatch(channel string) []string {
+	fc.fx.t.Helper()
+	fc.send(fc.unwatchCommand(channel))
+	return fc.got()
 }
 
-func (l *line) unwatchCommand(channel string) *protocol.Command {
-	return &protocol.Command{Id: l.next(), Unsubscribe: &protocol.UnsubscribeRequest{Channel: channel}}
+func (fc *fakeConn) unwatchCommand(channel string) *protocol.Command {
+	return &protocol.Command{Id: fc.next(), Unsubscribe: &protocol.UnsubscribeRequest{Channel: channel}}
 }
 
 // got flushes the connection and returns what arrived, one line for each reply or push.
-func (l *line) got() []string {
-	l.w.t.Helper()
-	l.session.Flush()
-	return l.read()
+func (fc *fakeConn) got() []string {
+	fc.fx.t.Helper()
+	fc.session.Flush()
+	return fc.read()
 }
 
 // read returns what arrived, without flushing.
-func (l *line) read() (all []string) {
-	l.w.t.Helper()
+func (fc *fakeConn) read() (all []string) {
+	fc.fx.t.Helper()
 	for {
-		switch reply, code, ok := l.frame(); {
+		switch reply, code, ok := fc.frame(); {
 		case !ok:
 			return all
 		case reply == nil:
 			all = append(all, fmt.Sprintf("close %d", code))
 		default:
-			all = append(all, l.describe(reply))
+			all = append(all, fc.describe(reply))
 		}
 	}
 }
 
 // frame removes the next frame from the received data and returns it: a reply, or the
 // code of a close frame.
-func (l *line) frame() (reply *protocol.Reply, code uint16, ok bool) {
-	l.w.t.Helper()
-	op, payload, size := serverFrame(l.in)
+func (fc *fakeConn) frame() (reply *protocol.Reply, code uint16, ok bool) {
+	fc.fx.t.Helper()
+	op, payload, size := serverFrame(fc.in)
 	if size == 0 {
 		return nil, 0, false
 	}
-	l.in = l.in[size:]
+	fc.in = fc.in[size:]
 	if op == wire.Close {
-		code, _ = (wire.Message{Data: payload}).Closing()
+		code, _ = (wire.Message{Data: payload}).CloseStatus()
 		return nil, code, true
 	}
 	var decoder protocol.ReplyDecoder = protocol.NewJSONReplyDecoder(payload)
@@ -556,7 +556,7 @@ func (l *line) frame() (reply *protocol.Reply, code uint16, ok bool) {
 	}
 	reply, err := decoder.Decode()
 	if reply == nil {
-		l.w.t.Fatalf("a frame is not a reply: %v: %q", err, payload)
+		fc.fx.t.Fatalf("a frame is not a reply: %v: %q", err, payload)
 	}
 	return reply, 0, true
 }
@@ -581,10 +581,10 @@ func serverFrame(b []byte) (op wire.Opcode, payload []byte, size int) {
 	return wire.Opcode(b[0] & 0xf), b[head : head+n], head + n
 }
 
-func (l *line) describe(r *protocol.Reply) string {
+func (fc *fakeConn) describe(r *protocol.Reply) string {
 	switch {
-	case r.Error != nil && l.watches[r.Id] != "":
-		return fmt.Sprintf("refused %s %d", l.watches[r.Id], r.Error.Code)
+	case r.Error != nil && fc.watches[r.Id] != "":
+		return fmt.Sprintf("refused %s %d", fc.watches[r.Id], r.Error.Code)
 	case r.Error != nil:
 		return fmt.Sprintf("error %d", r.Error.Code)
 	case r.Connect != nil:
@@ -593,13 +593,13 @@ func (l *line) describe(r *protocol.Reply) string {
 		return "result " + string(r.Rpc.Data)
 	case r.Refresh != nil:
 		return fmt.Sprintf("refreshed %d", r.Refresh.Ttl)
-	case r.Subscribe != nil && strings.HasPrefix(l.watches[r.Id], personChannel):
-		return l.describeCard("following", l.watches[r.Id], r.Subscribe.Data)
+	case r.Subscribe != nil && strings.HasPrefix(fc.watches[r.Id], personChannel):
+		return fc.describeCard("following", fc.watches[r.Id], r.Subscribe.Data)
 	case r.Subscribe != nil:
 		if !r.Subscribe.Recoverable || !r.Subscribe.Positioned || r.Subscribe.Epoch == "" {
-			l.w.t.Errorf("a subscription that cannot be recovered: %v", r.Subscribe)
+			fc.fx.t.Errorf("a subscription that cannot be recovered: %v", r.Subscribe)
 		}
-		return "watching " + describeSub(l.watches[r.Id], r.Subscribe)
+		return "watching " + describeSub(fc.watches[r.Id], r.Subscribe)
 	case r.Unsubscribe != nil:
 		return "unsubscribed"
 	case r.Ping != nil:
@@ -607,11 +607,11 @@ func (l *line) describe(r *protocol.Reply) string {
 	case r.Push == nil:
 		return "ping"
 	case r.Push.Pub != nil && strings.HasPrefix(r.Push.Channel, personChannel):
-		return l.describeCard("card", r.Push.Channel, r.Push.Pub.Data)
+		return fc.describeCard("card", r.Push.Channel, r.Push.Pub.Data)
 	case r.Push.Pub != nil:
-		return fmt.Sprintf("%s #%d %s", r.Push.Channel, r.Push.Pub.Offset, l.eventName(r.Push.Pub.Data))
+		return fmt.Sprintf("%s #%d %s", r.Push.Channel, r.Push.Pub.Offset, fc.eventName(r.Push.Pub.Data))
 	case r.Push.Message != nil:
-		return strings.TrimSpace("signal " + l.eventName(r.Push.Message.Data) + " " + l.eventChannel(r.Push.Message.Data))
+		return strings.TrimSpace("signal " + fc.eventName(r.Push.Message.Data) + " " + fc.eventChannel(r.Push.Message.Data))
 	case r.Push.Subscribe != nil:
 		return fmt.Sprintf("+%s @%d", r.Push.Channel, r.Push.Subscribe.Offset)
 	case r.Push.Unsubscribe != nil:
@@ -621,10 +621,10 @@ func (l *line) describe(r *protocol.Reply) string {
 }
 
 // describeCard returns the name and the presence on a card.
-func (l *line) describeCard(what, channel string, data []byte) string {
+func (fc *fakeConn) describeCard(what, channel string, data []byte) string {
 	var card pb.PersonItem
-	if err := l.session.dialect.Payload.Unmarshal(data, &card); err != nil || personChannel+card.UserId != channel {
-		l.w.t.Fatalf("%s has the card %q: %v", channel, data, err)
+	if err := fc.session.dialect.Payload.Unmarshal(data, &card); err != nil || personChannel+card.UserId != channel {
+		fc.fx.t.Fatalf("%s has the card %q: %v", channel, data, err)
 	}
 	switch there := card.Presence; {
 	case card.Gone:
@@ -636,26 +636,26 @@ func (l *line) describeCard(what, channel string, data []byte) string {
 	}
 }
 
-func (l *line) eventName(data []byte) string {
-	if l.session.dialect.Payload == wire.ProtoPayload {
+func (fc *fakeConn) eventName(data []byte) string {
+	if fc.session.dialect.Payload == wire.ProtoPayload {
 		var e pb.Event
 		if err := proto.Unmarshal(data, &e); err != nil {
-			l.w.t.Fatal(err)
+			fc.fx.t.Fatal(err)
 		}
 		return fmt.Sprint("type ", e.Type)
 	}
 	var e struct{ Type string }
 	if err := json.Unmarshal(data, &e); err != nil {
-		l.w.t.Fatal(err)
+		fc.fx.t.Fatal(err)
 	}
 	return e.Type
 }
 
 // eventChannel returns the channel that a signal's data names.
-func (l *line) eventChannel(data []byte) string {
+func (fc *fakeConn) eventChannel(data []byte) string {
 	var e pb.Event
-	if err := l.session.dialect.Payload.Unmarshal(data, &e); err != nil {
-		l.w.t.Fatal(err)
+	if err := fc.session.dialect.Payload.Unmarshal(data, &e); err != nil {
+		fc.fx.t.Fatal(err)
 	}
 	return e.Channel
 }

@@ -19,18 +19,18 @@ type Hub struct {
 	flusher  atomic.Pointer[Flusher]
 	connect  *entity.Method // Devices.Connect
 
-	users     [userShards]userShard
-	holders   holders
-	held      held
-	rooms     rooms
-	presence  presence
-	people    people
-	elsewhere elsewhere
-	count     atomic.Int64 // of the sessions in users
-	epochs    epochs
-	signOuts  [signOutCounters]atomic.Uint32
-	metrics   *metrics
-	toldOnce  sync.Once // ahead logs its warning only once
+	users       [userShards]userShard
+	subscribers subscriberIndex
+	delayed     delayedFlushes
+	rooms       rooms
+	presence    presenceReporter
+	people      cardTracker
+	remote      remotePresence
+	count       atomic.Int64 // of the sessions in users
+	epochs      epochCache
+	signOuts    [signOutCounters]atomic.Uint32
+	metrics     *metrics
+	warnOnce    sync.Once // ahead logs its warning only once
 
 	// Only the publishing goroutine uses the fields below.
 	frame    wire.Frame // the event that is being published
@@ -81,19 +81,19 @@ func NewHub(cfg Config) (*Hub, error) {
 // exist: it publishes as soon as it starts.
 func (h *Hub) Serve(b Backend, v Verifier) { h.backend, h.verifier = b, v }
 
-// ahead is called when a client's position is after the end of a log. The client may be
+// reportClientAhead is called when a client's position is after the end of a log. The client may be
 // lying, so this does not affect other clients. But if the whole machine was restored from
 // an older snapshot, this is the only sign of it.
-func (h *Hub) ahead() {
+func (h *Hub) reportClientAhead() {
 	h.metrics.ahead.Inc()
-	h.toldOnce.Do(func() {
+	h.warnOnce.Do(func() {
 		h.Log.Warn("a client's position is after the end of a log; any client can make that up, so do nothing unless this machine was restored from an older snapshot: " +
 			"in that case stop the server, create a new data folder with kith restore, and start the server with that folder; then all clients load everything again")
 	})
 }
 
-// FlushBy sets the Flusher that is called when sessions have something to write.
-func (h *Hub) FlushBy(f Flusher) { h.flusher.Store(&f) }
+// SetFlusher sets the Flusher that is called when sessions have something to write.
+func (h *Hub) SetFlusher(f Flusher) { h.flusher.Store(&f) }
 
 func (h *Hub) flush() {
 	if f := h.flusher.Load(); f != nil {
@@ -108,22 +108,22 @@ func (h *Hub) Published(e *entity.Event) {
 		return
 	}
 	if e.Ref.Kind == pb.Kind_USER {
-		h.oust(e)
-		h.doubtBlocked(e)
+		h.endSignedOut(e)
+		h.recheckBlocked(e)
 	}
-	if notes(e) {
-		h.people.note(userKey{e.Ref.Tenant, e.Ref.ID})
+	if affectsCard(e) {
+		h.people.markChanged(userKey{e.Ref.Tenant, e.Ref.ID})
 	}
 	p := publication{hub: h, event: h.Registry.ForAudience(e)}
 	for _, number := range e.Audience.Users {
 		for _, s := range h.sessions(userKey{e.Ref.Tenant, number}) {
-			p.tell(s, true)
+			p.deliverTo(s, true)
 		}
 	}
 	if e.Audience.Subscribers {
-		for _, s := range h.hearing(e) {
+		for _, s := range h.recipients(e) {
 			if _, heard := slices.BinarySearch(e.Audience.Users, s.caller.Number); !heard {
-				p.tell(s, false)
+				p.deliverTo(s, false)
 			}
 		}
 		clear(h.watchers) // Otherwise the memory of ended sessions could not be freed.
@@ -132,9 +132,9 @@ func (h *Hub) Published(e *entity.Event) {
 		h.metrics.unreadable.Inc()
 	}
 	if e.Seq == 0 {
-		h.metrics.signals.Add(float64(p.heard))
+		h.metrics.signals.Add(float64(p.queued))
 	} else {
-		h.metrics.publications.Add(float64(p.heard))
+		h.metrics.publications.Add(float64(p.queued))
 	}
 }
 
@@ -143,17 +143,17 @@ type publication struct {
 	hub    *Hub
 	event  *entity.Event
 	framed bool // the hub's frame has this event
-	heard  int  // sessions that it was queued for
+	queued int  // sessions that it was queued for
 }
 
-// tell passes the event to one session.
-func (p *publication) tell(s *Session, named bool) {
+// deliverTo passes the event to one session.
+func (p *publication) deliverTo(s *Session, named bool) {
 	if !p.framed {
 		p.framed = true
 		p.hub.frame.Reset(p.hub.channelOf(p.event), p.event)
 	}
-	if s.deliver(p.event, &p.hub.frame, named, p.heard >= heldFrom && p.hub.After != nil) {
-		p.heard++
+	if s.deliver(p.event, &p.hub.frame, named, p.queued >= coalesceThreshold && p.hub.After != nil) {
+		p.queued++
 	}
 }
 
@@ -207,10 +207,10 @@ func (h *Hub) register(s *Session) (tooMany *Session, came bool) {
 	defer u.mu.Unlock()
 	all := append(slices.Clone(u.sessions[k]), s)
 	if len(all) == 1 {
-		came = h.presence.came(s.caller)
+		came = h.presence.markOnline(s.caller)
 	}
 	if len(all) > MaxSessions.Of(s.policy) {
-		old := makesRoom(all[:len(all)-1], s.caller.Device)
+		old := sessionToEvict(all[:len(all)-1], s.caller.Device)
 		tooMany = all[old]
 		all = slices.Delete(all, old, old+1)
 	}
@@ -219,12 +219,12 @@ func (h *Hub) register(s *Session) (tooMany *Session, came bool) {
 	return tooMany, came
 }
 
-// makesRoom chooses which session of a user is closed for a new one of a device. A device
+// sessionToEvict chooses which session of a user is closed for a new one of a device. A device
 // that reconnects has often left dead sessions, so its oldest session is the first
 // choice. If it has none, the choice is the oldest session of the device with the most
 // sessions, because the disconnect is terminal. So somebody who opens many sessions with
 // one stolen device cannot close those of the user's other devices.
-func makesRoom(all []*Session, device string) (oldest int) {
+func sessionToEvict(all []*Session, device string) (oldest int) {
 	of := map[string]int{}
 	for _, s := range all {
 		of[s.caller.Device]++
@@ -248,22 +248,22 @@ func (h *Hub) unregister(s *Session) {
 	i := slices.Index(u.sessions[k], s)
 	if i >= 0 {
 		h.count.Add(-1)
-		defer h.tellOthers(s.caller)
+		defer h.broadcastPresence(s.caller)
 	}
 	defer u.mu.Unlock()
 	switch {
 	case i < 0:
 	case len(u.sessions[k]) == 1:
 		delete(u.sessions, k)
-		h.presence.left(s.caller, h.Now().Add(h.PresenceDelay))
+		h.presence.markOffline(s.caller, h.Now().Add(h.PresenceDelay))
 	default:
 		u.sessions[k] = slices.Delete(slices.Clone(u.sessions[k]), i, i+1)
 	}
 }
 
-// epochs caches the epochs of logs, which do not change while a server runs. So the first
+// epochCache caches the epochs of logs, which do not change while a server runs. So the first
 // message in a conversation does not cost a read for each connected member.
-type epochs struct {
+type epochCache struct {
 	mu    sync.RWMutex // guards the fields below
 	known map[entity.Ref]string
 }
@@ -271,14 +271,14 @@ type epochs struct {
 // maxEpochs bounds the cache. 64 Ki epochs take about 8 MB.
 const maxEpochs = 64 << 10
 
-func (e *epochs) get(ref entity.Ref) (string, bool) {
+func (e *epochCache) get(ref entity.Ref) (string, bool) {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
 	epoch, ok := e.known[ref]
 	return epoch, ok
 }
 
-func (e *epochs) put(ref entity.Ref, epoch string) {
+func (e *epochCache) put(ref entity.Ref, epoch string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.known == nil {

@@ -33,9 +33,9 @@ type metrics struct {
 	ahead           prometheus.Counter
 	watched         prometheus.Counter
 	searches        prometheus.Counter
-	presenceTold    prometheus.Counter
+	presenceReports prometheus.Counter
 	presenceFailed  prometheus.Counter
-	peopleAsked     prometheus.Counter
+	cardQueries     prometheus.Counter
 
 	rpcs    *prometheus.CounterVec
 	seconds map[*entity.Method]prometheus.Observer
@@ -81,12 +81,12 @@ func newMetrics(cfg Config) *metrics {
 
 		ahead: counter("clients_ahead_total", "Number of times that a client's position was after the end of a log. The server may have been restored from an older copy."),
 
-		watched:        counter("watches_total", "Successful subscribe commands of clients."),
-		searches:       counter("holder_searches_total", "Searches through all sessions for those that have the channel of a conversation."),
-		presenceTold:   counter("presence_changes_total", "Reports to the kernel that a user is online or offline."),
-		presenceFailed: counter("presence_failures_total", "Failed reports to the kernel that a user is online or offline. After an overload they are repeated once."),
+		watched:         counter("watches_total", "Successful subscribe commands of clients."),
+		searches:        counter("holder_searches_total", "Searches through all sessions for those that have the channel of a conversation."),
+		presenceReports: counter("presence_changes_total", "Reports to the kernel that a user is online or offline."),
+		presenceFailed:  counter("presence_failures_total", "Failed reports to the kernel that a user is online or offline. After an overload they are repeated once."),
 
-		peopleAsked: counter("people_asked_total", "Cards that were read for clients that follow people."),
+		cardQueries: counter("people_asked_total", "Cards that were read for clients that follow people."),
 
 		rpcs:    counters("rpc_total", "Results of rpc commands, by method and code.", "method", "code"),
 		seconds: map[*entity.Method]prometheus.Observer{},
@@ -107,14 +107,14 @@ func newMetrics(cfg Config) *metrics {
 	return m
 }
 
-// took records how long a call took.
-func (m *metrics) took(method *entity.Method, d time.Duration) {
+// observeLatency records how long a call took.
+func (m *metrics) observeLatency(method *entity.Method, d time.Duration) {
 	m.seconds[method].Observe(d.Seconds())
 }
 
-// answered counts a result. The names of methods that do not exist are not used as labels,
+// countResult counts a result. The names of methods that do not exist are not used as labels,
 // because clients could fill the memory with them.
-func (m *metrics) answered(method *entity.Method, err *entity.Error) {
+func (m *metrics) countResult(method *entity.Method, err *entity.Error) {
 	switch {
 	case method == nil:
 		m.rpcs.WithLabelValues("unknown", err.Code.String()).Inc()

@@ -20,25 +20,25 @@ func TestLogsOfAnyKindAreHeard(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w := newWorld(t, func(c *Config) { c.Registry = registry })
-		c, page := w.conversation(5, 1, "ann"), entity.Ref{Tenant: 1, Kind: kind, ID: 5}
-		w.log(page).reach["ann"] = entity.FullScope.Intervals
+		fx := newFixture(t, func(c *Config) { c.Registry = registry })
+		c, page := fx.conversation(5, 1, "ann"), entity.Ref{Tenant: 1, Kind: kind, ID: 5}
+		fx.log(page).reach["ann"] = entity.FullScope.Intervals
 		for range 700 { // This is more than the bits of a quiet channel can count.
-			w.say(page, "hi")
+			fx.say(page, "hi")
 		}
 
-		l := w.open(wire.JSON)
-		if got := l.connect("ann", "c:5@1", "x:5@699"); !slices.Contains(got, "x:5 #700 MessageSent") {
+		fc := fx.open(wire.JSON)
+		if got := fc.connect("ann", "c:5@1", "x:5@699"); !slices.Contains(got, "x:5 #700 MessageSent") {
 			t.Errorf("kind %d: after connecting %q, want the missed events", kind, got)
 		}
-		w.say(c, "in the conversation")
-		w.say(page, "on the page")
-		w.say(c, "in the conversation")
-		expect(t, l.got(), "c:5 #2 MessageSent", "x:5 #701 MessageSent", "c:5 #3 MessageSent")
+		fx.say(c, "in the conversation")
+		fx.say(page, "on the page")
+		fx.say(c, "in the conversation")
+		expect(t, fc.got(), "c:5 #2 MessageSent", "x:5 #701 MessageSent", "c:5 #3 MessageSent")
 
-		w.emit(page, "ann", &pb.MessageRevoked{Seq: 1}, func(e *entity.Event) { e.LastFor = entity.Everybody })
-		w.settle()
-		w.say(c, "in the conversation")
-		expect(t, l.got(), "x:5 #702 MessageRevoked", "-x:5 2000", "c:5 #4 MessageSent")
+		fx.emit(page, "ann", &pb.MessageRevoked{Seq: 1}, func(e *entity.Event) { e.LastFor = entity.Everybody })
+		fx.settle()
+		fx.say(c, "in the conversation")
+		expect(t, fc.got(), "x:5 #702 MessageRevoked", "-x:5 2000", "c:5 #4 MessageSent")
 	}
 }

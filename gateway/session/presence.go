@@ -23,32 +23,32 @@ const (
 // fails, 100,000 users may go offline at once, and it does no harm to report them slowly.
 const maxPresenceCalls = 250
 
-// presence reports to users' entities whether they are online. It contains only users with
+// presenceReporter reports to users' entities whether they are online. It contains only users with
 // a pending report: a call is in progress, or its time has not come yet. So it never has
 // more users than have a session now or had one within PresenceDelay. A user has at most
 // one call in progress, so the last report is always the latest state.
-type presence struct {
+type presenceReporter struct {
 	method *entity.Method               // nil: no feature uses presence
 	online protoreflect.FieldDescriptor // the field of its request
 	due    atomic.Int64                 // the next turn is not earlier than this, in Unix milliseconds; 0: there is none
 
-	mu    sync.Mutex // guards the fields below
-	turns map[userKey]*turn
+	mu      sync.Mutex // guards the fields below
+	updates map[userKey]*presenceUpdate
 }
 
-// A turn is a pending change of one user's presence.
-type turn struct {
-	caller entity.Caller
-	was    bool  // the last reported state; by default offline
-	is     bool  // the current state: whether the user has a session
-	sent   bool  // the state that the call in progress reports
-	under  bool  // a call is in progress
-	again  bool  // the last call was refused because of an overload
-	at     int64 // when the next call is due if none is in progress, in Unix milliseconds
+// A presenceUpdate is a pending change of one user's presence.
+type presenceUpdate struct {
+	caller   entity.Caller
+	reported bool  // the last reported state; by default offline
+	online   bool  // the current state: whether the user has a session
+	sent     bool  // the state that the call in progress reports
+	inFlight bool  // a call is in progress
+	retry    bool  // the last call was refused because of an overload
+	at       int64 // when the next call is due if none is in progress, in Unix milliseconds
 }
 
-func (p *presence) init(r *entity.Registry) error {
-	p.turns = map[userKey]*turn{}
+func (p *presenceReporter) init(r *entity.Registry) error {
+	p.updates = map[userKey]*presenceUpdate{}
 	if p.method = r.ByName(presenceMethod); p.method == nil {
 		return nil
 	}
@@ -63,60 +63,60 @@ func (p *presence) init(r *entity.Registry) error {
 // as offline yet.
 func (h *Hub) Online(ref entity.Ref) bool {
 	k := userKey{ref.Tenant, ref.ID}
-	return ref.Kind == pb.Kind_USER && (h.here(k) || h.elsewhere.has(k))
+	return ref.Kind == pb.Kind_USER && (h.onlineLocally(k) || h.remote.has(k))
 }
 
-func (h *Hub) here(k userKey) bool { return len(h.sessions(k)) > 0 || h.presence.lingers(k) }
+func (h *Hub) onlineLocally(k userKey) bool { return len(h.sessions(k)) > 0 || h.presence.lingers(k) }
 
-func (p *presence) lingers(k userKey) bool {
+func (p *presenceReporter) lingers(k userKey) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	t := p.turns[k]
-	return t != nil && t.was
+	u := p.updates[k]
+	return u != nil && u.reported
 }
 
-// came records a user's first session, and reports whether a call has to be made.
-func (p *presence) came(caller entity.Caller) bool {
+// markOnline records a user's first session, and reports whether a call has to be made.
+func (p *presenceReporter) markOnline(caller entity.Caller) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	k := keyOf(caller)
-	t := p.turns[k]
+	u := p.updates[k]
 	switch {
-	case t == nil:
-		p.turns[k] = &turn{caller: caller, is: true, sent: true, under: true}
+	case u == nil:
+		p.updates[k] = &presenceUpdate{caller: caller, online: true, sent: true, inFlight: true}
 		return true
-	case t.was && !t.under:
-		delete(p.turns, k) // The user was not reported as offline yet.
+	case u.reported && !u.inFlight:
+		delete(p.updates, k) // The user was not reported as offline yet.
 	default:
-		t.is = true
+		u.online = true
 	}
 	return false
 }
 
-// left records that a user's last session has ended. This is not reported before the time
+// markOffline records that a user's last session has ended. This is not reported before the time
 // at.
-func (p *presence) left(caller entity.Caller, at time.Time) {
+func (p *presenceReporter) markOffline(caller entity.Caller, at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	k := keyOf(caller)
-	t := p.turns[k]
+	u := p.updates[k]
 	switch {
-	case t == nil:
-		t = &turn{caller: caller, was: true}
-		p.turns[k] = t
-		p.wait(t, at)
-	case !t.was && !t.under:
-		delete(p.turns, k) // The user was not reported as online yet.
+	case u == nil:
+		u = &presenceUpdate{caller: caller, reported: true}
+		p.updates[k] = u
+		p.schedule(u, at)
+	case !u.reported && !u.inFlight:
+		delete(p.updates, k) // The user was not reported as online yet.
 	default:
-		t.is = false
+		u.online = false
 	}
 }
 
-// wait sets the time of a turn. The caller holds mu.
-func (p *presence) wait(t *turn, at time.Time) {
-	t.at = at.UnixMilli()
-	if due := p.due.Load(); due == 0 || t.at < due {
-		p.due.Store(t.at)
+// schedule sets the time of a turn. The caller holds mu.
+func (p *presenceReporter) schedule(u *presenceUpdate, at time.Time) {
+	u.at = at.UnixMilli()
+	if due := p.due.Load(); due == 0 || u.at < due {
+		p.due.Store(u.at)
 	}
 }
 
@@ -132,24 +132,24 @@ func (h *Hub) Tick(now time.Time) (more bool) {
 	}
 	due := h.presence.begin(now)
 	for _, k := range due {
-		h.tellPresence(k)
+		h.reportPresence(k)
 	}
 	return len(due) == maxPresenceCalls
 }
 
 // begin returns the users whose reports are due, at most maxPresenceCalls.
-func (p *presence) begin(now time.Time) (due []userKey) {
+func (p *presenceReporter) begin(now time.Time) (due []userKey) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	next := int64(math.MaxInt64)
-	for k, t := range p.turns {
+	for k, u := range p.updates {
 		switch {
-		case t.under:
-		case t.at <= now.UnixMilli() && len(due) < maxPresenceCalls:
-			t.sent, t.under = t.is, true
+		case u.inFlight:
+		case u.at <= now.UnixMilli() && len(due) < maxPresenceCalls:
+			u.sent, u.inFlight = u.online, true
 			due = append(due, k)
 		default:
-			next = min(next, t.at)
+			next = min(next, u.at)
 		}
 	}
 	if next == math.MaxInt64 {
@@ -159,66 +159,66 @@ func (p *presence) begin(now time.Time) (due []userKey) {
 	return due
 }
 
-// tellPresence makes the call for a user whose turn has begun.
-func (h *Hub) tellPresence(k userKey) {
+// reportPresence makes the call for a user whose turn has begun.
+func (h *Hub) reportPresence(k userKey) {
 	call, ok := h.presence.call(k)
 	if !ok {
-		h.told(k, entity.Result{})
+		h.onPresenceResult(k, entity.Result{})
 		return
 	}
-	h.metrics.presenceTold.Inc()
+	h.metrics.presenceReports.Inc()
 	h.backend.Submit(call, func(r entity.Result) {
-		h.told(k, r)
-		h.tellOthers(call.Caller)
+		h.onPresenceResult(k, r)
+		h.broadcastPresence(call.Caller)
 	})
 }
 
 // call returns the call for a user. There is none if no feature uses presence.
-func (p *presence) call(k userKey) (c *entity.Call, ok bool) {
+func (p *presenceReporter) call(k userKey) (c *entity.Call, ok bool) {
 	if p.method == nil {
 		return nil, false
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	t := p.turns[k]
+	u := p.updates[k]
 	req := p.method.New()
-	if t.sent {
+	if u.sent {
 		req.ProtoReflect().Set(p.online, protoreflect.ValueOfBool(true))
 	}
-	return &entity.Call{Method: p.method, To: t.caller.Ref(), Caller: t.caller, Req: req}, true
+	return &entity.Call{Method: p.method, To: u.caller.Ref(), Caller: u.caller, Req: req}, true
 }
 
-// told handles the result of a call.
-func (h *Hub) told(k userKey, r entity.Result) {
+// onPresenceResult handles the result of a call.
+func (h *Hub) onPresenceResult(k userKey, r entity.Result) {
 	if r.Err != nil {
 		h.metrics.presenceFailed.Inc()
 	}
 	refused := r.Err != nil && r.Err.Code == entity.Overloaded
 	if h.presence.end(k, refused, h.Now().Add(h.PresenceDelay)) {
-		h.tellPresence(k)
+		h.reportPresence(k)
 	}
-	h.people.note(k)
+	h.people.markChanged(k)
 }
 
 // end ends the call of a user, and reports whether the next one has to be made at once. A
 // call that was refused because of an overload is repeated once, later. Other errors are
 // not retried, because the call would fail again.
-func (p *presence) end(k userKey, refused bool, later time.Time) (next bool) {
+func (p *presenceReporter) end(k userKey, refused bool, later time.Time) (next bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	t := p.turns[k]
-	t.under = false
-	if t.again = refused && !t.again; !t.again {
-		t.was = t.sent
+	u := p.updates[k]
+	u.inFlight = false
+	if u.retry = refused && !u.retry; !u.retry {
+		u.reported = u.sent
 	}
 	switch {
-	case t.was == t.is:
-		delete(p.turns, k)
-	case t.is && !t.again: // The user came back during the report that they are offline.
-		t.sent, t.under = true, true
+	case u.reported == u.online:
+		delete(p.updates, k)
+	case u.online && !u.retry: // The user came back during the report that they are offline.
+		u.sent, u.inFlight = true, true
 		return true
 	default:
-		p.wait(t, later)
+		p.schedule(u, later)
 	}
 	return false
 }

@@ -11,10 +11,10 @@ import (
 )
 
 // presences makes a world that records the reports to the kernel.
-func presences(t *testing.T, answer func() *entity.Error) (w *world, told func() []string) {
-	w = newWorld(t)
+func presences(t *testing.T, answer func() *entity.Error) (fx *fixture, told func() []string) {
+	fx = newFixture(t)
 	var all []string
-	w.reply = func(c *entity.Call) entity.Result {
+	fx.reply = func(c *entity.Call) entity.Result {
 		req, ok := c.Req.(*pb.PresenceChangedRequest)
 		if !ok || c.To != c.Caller.Ref() {
 			t.Errorf("the call is %v to %v", c.Req, c.To)
@@ -23,8 +23,8 @@ func presences(t *testing.T, answer func() *entity.Error) (w *world, told func()
 		all = append(all, fmt.Sprint(c.Caller.User, " ", req.Online))
 		return entity.Result{Reply: &pb.PresenceChangedResponse{}, Err: answer()}
 	}
-	return w, func() []string {
-		w.settle()
+	return fx, func() []string {
+		fx.settle()
 		out := all
 		all = nil
 		return out
@@ -34,64 +34,64 @@ func presences(t *testing.T, answer func() *entity.Error) (w *world, told func()
 func always() *entity.Error { return nil }
 
 // later advances the clock by tenths of PresenceDelay.
-func (w *world) later(tenths int) {
-	w.now = w.now.Add(time.Duration(tenths) * defaultPresenceDelay / 10)
-	w.hub.Tick(w.now)
+func (fx *fixture) later(tenths int) {
+	fx.now = fx.now.Add(time.Duration(tenths) * defaultPresenceDelay / 10)
+	fx.hub.Tick(fx.now)
 }
 
 func TestPresence(t *testing.T) {
 	t.Run("a user is online with their first session, and offline some seconds after their last", func(t *testing.T) {
 		ann := entity.User(1, "ann")
-		w, told := presences(t, always)
-		first, second := w.open(wire.JSON), w.open(wire.JSON)
+		fx, told := presences(t, always)
+		first, second := fx.open(wire.JSON), fx.open(wire.JSON)
 		first.connect("ann")
 		expect(t, told(), "ann true")
 		second.connect("ann")
 		first.session.Closed()
-		w.later(11)
+		fx.later(11)
 		expect(t, told())
 		second.session.Disconnect(Shutdown)
-		w.later(9)
+		fx.later(9)
 		expect(t, told())
-		if !w.hub.Online(ann) {
+		if !fx.hub.Online(ann) {
 			t.Error("ann is not online before the first report")
 		}
-		w.later(1)
+		fx.later(1)
 		expect(t, told(), "ann false")
-		if w.hub.Online(ann) || w.hub.Online(entity.User(2, "ann")) || w.hub.Online(entity.Conversation(1, ann.ID)) {
+		if fx.hub.Online(ann) || fx.hub.Online(entity.User(2, "ann")) || fx.hub.Online(entity.Conversation(1, ann.ID)) {
 			t.Error("a user is reported as online, but is not")
 		}
-		w.later(100)
+		fx.later(100)
 		expect(t, told())
-		if n := len(w.hub.presence.turns); n != 0 {
+		if n := len(fx.hub.presence.updates); n != 0 {
 			t.Errorf("%d users are still stored", n)
 		}
 	})
 	t.Run("a user who is back in time was never offline", func(t *testing.T) {
-		w, told := presences(t, always)
+		fx, told := presences(t, always)
 		for range 3 {
-			l := w.open(wire.JSON)
-			l.connect("ann")
-			l.session.Closed()
-			w.later(9)
+			fc := fx.open(wire.JSON)
+			fc.connect("ann")
+			fc.session.Closed()
+			fx.later(9)
 		}
 		expect(t, told(), "ann true")
-		w.later(1)
+		fx.later(1)
 		expect(t, told(), "ann false")
 	})
 	t.Run("nothing is reported if no feature uses presence", func(t *testing.T) {
-		w, told := presences(t, always)
-		w.hub.presence.method = nil
-		l := w.open(wire.JSON)
-		l.connect("ann")
-		l.session.Closed()
-		w.later(9)
-		if !w.hub.Online(entity.User(1, "ann")) {
+		fx, told := presences(t, always)
+		fx.hub.presence.method = nil
+		fc := fx.open(wire.JSON)
+		fc.connect("ann")
+		fc.session.Closed()
+		fx.later(9)
+		if !fx.hub.Online(entity.User(1, "ann")) {
 			t.Error("ann is not online")
 		}
-		w.later(1)
+		fx.later(1)
 		expect(t, told())
-		if w.hub.Online(entity.User(1, "ann")) || len(w.hub.presence.turns) != 0 {
+		if fx.hub.Online(entity.User(1, "ann")) || len(fx.hub.presence.updates) != 0 {
 			t.Error("ann is online, or still stored")
 		}
 	})
@@ -99,71 +99,71 @@ func TestPresence(t *testing.T) {
 
 func TestPresenceUnderLoad(t *testing.T) {
 	t.Run("changes during a report are reported in order", func(t *testing.T) {
-		w, told := presences(t, always)
-		l := w.open(wire.JSON)
-		l.send(l.connectCommand("ann"))
-		w.do() // The session is registered, and the report that ann is online is pending.
-		l.session.Closed()
-		w.later(20)
+		fx, told := presences(t, always)
+		fc := fx.open(wire.JSON)
+		fc.send(fc.connectCommand("ann"))
+		fx.do() // The session is registered, and the report that ann is online is pending.
+		fc.session.Closed()
+		fx.later(20)
 		expect(t, told(), "ann true")
-		w.later(10)
-		l = w.open(wire.JSON)
-		l.send(l.connectCommand("ann"))
-		w.work[0], w.work[1] = w.work[1], w.work[0] // Ann is back before the report that she is offline was handled.
+		fx.later(10)
+		fc = fx.open(wire.JSON)
+		fc.send(fc.connectCommand("ann"))
+		fx.work[0], fx.work[1] = fx.work[1], fx.work[0] // Ann is back before the report that she is offline was handled.
 		expect(t, told(), "ann false", "ann true")
 	})
 	t.Run("after an overload, a report is repeated once", func(t *testing.T) {
 		busy := true
-		w, told := presences(t, func() *entity.Error {
+		fx, told := presences(t, func() *entity.Error {
 			if busy {
 				return entity.Errorf(entity.Overloaded, "too many wait")
 			}
 			return nil
 		})
-		l := w.open(wire.JSON)
-		l.connect("ann")
+		fc := fx.open(wire.JSON)
+		fc.connect("ann")
 		expect(t, told(), "ann true")
-		w.later(9)
+		fx.later(9)
 		expect(t, told())
-		w.later(1)
+		fx.later(1)
 		expect(t, told(), "ann true")
-		w.later(100)
+		fx.later(100)
 		expect(t, told())
-		l.session.Closed()
-		w.later(10)
+		fc.session.Closed()
+		fx.later(10)
 		expect(t, told(), "ann false")
 		busy = false
-		w.later(10)
+		fx.later(10)
 		expect(t, told(), "ann false")
 	})
 	t.Run("a user who was online only during an overload is not reported", func(t *testing.T) {
-		w, told := presences(t, func() *entity.Error { return entity.Errorf(entity.Overloaded, "too many wait") })
-		l := w.open(wire.JSON)
-		l.connect("ann")
+		fx, told := presences(t, func() *entity.Error { return entity.Errorf(entity.Overloaded, "too many wait") })
+		fc := fx.open(wire.JSON)
+		fc.connect("ann")
 		expect(t, told(), "ann true")
-		l.session.Closed()
-		w.later(100)
+		fc.session.Closed()
+		fx.later(100)
 		expect(t, told())
 	})
 }
 
 func TestManyOfflineUsersAreReportedInParts(t *testing.T) {
-	w, told := presences(t, always)
-	var all []*line
+	fx, told := presences(t, always)
+	var all []*fakeConn
 	for i := range maxPresenceCalls + 1 {
-		l := w.open(wire.JSON)
-		l.connect(fmt.Sprint("user", i))
-		all = append(all, l)
+		fc := fx.open(wire.JSON)
+		fc.connect(fmt.Sprint("user", i))
+		all = append(all, fc)
 	}
 	told()
-	for _, l := range all {
-		l.session.Closed()
+	for _, fc := range all {
+		fc.session.Closed()
 	}
-	w.later(10)
+	fx.later(10)
 	if n := len(told()); n != maxPresenceCalls {
 		t.Errorf("%d users were reported at once", n)
 	}
-	w.hub.Tick(w.now)
+	fx.hub.Tick(fx.now)
 	if n := len(told()); n != 1 {
 		t.Errorf("%d users were reported after them, want 1", n)
 	}

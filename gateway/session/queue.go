@@ -27,11 +27,11 @@ const (
 // A queue has the data that waits to be written to one connection: whole frames, in
 // order. It has a buffer only while there is such data.
 type queue struct {
-	buf    *buffer
-	frames int  // in buf
-	unsent int  // bytes that the socket had not accepted after the last write
-	budget int  // bytes
-	told   bool // Conn.Dirty was called for the current data
+	buf      *buffer
+	frames   int  // in buf
+	unsent   int  // bytes that the socket had not accepted after the last write
+	budget   int  // bytes
+	notified bool // Conn.Dirty was called for the current data
 }
 
 type buffer struct{ b []byte }
@@ -59,19 +59,19 @@ func (q *queue) pending() int {
 // stalled reports whether the socket did not accept everything in the last write.
 func (q *queue) stalled() bool { return q.unsent > 0 }
 
-// takesSignal reports whether a signal may be queued: only while the queue is less than
+// acceptsSignal reports whether a signal may be queued: only while the queue is less than
 // half full.
-func (q *queue) takesSignal(n int) bool { return q.pending()+n <= q.budget/2 }
+func (q *queue) acceptsSignal(n int) bool { return q.pending()+n <= q.budget/2 }
 
-// takesEvent reports whether an event may be queued. An empty queue accepts any event.
-func (q *queue) takesEvent(n int) bool {
+// acceptsEvent reports whether an event may be queued. An empty queue accepts any event.
+func (q *queue) acceptsEvent(n int) bool {
 	pending := q.pending()
 	return pending == 0 || pending+n <= q.budget
 }
 
-// takesReply reports whether a reply may be queued. A reply is not stored anywhere else,
+// acceptsReply reports whether a reply may be queued. A reply is not stored anywhere else,
 // and the client has requested it. So replies may exceed the budget, up to a limit.
-func (q *queue) takesReply(n int) bool { return q.pending()+n <= 2*q.budget+maxReplyBytes }
+func (q *queue) acceptsReply(n int) bool { return q.pending()+n <= 2*q.budget+maxReplyBytes }
 
 // room returns how many bytes of missed events may be queued. They may use half of the
 // budget, so that the other half is left for new events.
@@ -95,7 +95,7 @@ func (q *queue) append(frames []byte, n int) {
 // empty.
 func (q *queue) take() (b *buffer, frames int) {
 	b, frames = q.buf, q.frames
-	q.buf, q.frames, q.told = nil, 0, false
+	q.buf, q.frames, q.notified = nil, 0, false
 	return b, frames
 }
 

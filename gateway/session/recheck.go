@@ -15,51 +15,51 @@ import (
 // With 30, checking was more than half of what a busy thread costs (kith load tribe).
 const recheckEvery = 120
 
-// doubtBlocked lets somebody who was just blocked find out what they may still watch. Their own log says nothing.
-func (h *Hub) doubtBlocked(e *entity.Event) {
+// recheckBlocked lets somebody who was just blocked find out what they may still watch. Their own log says nothing.
+func (h *Hub) recheckBlocked(e *entity.Event) {
 	blocked, ok := e.Body.(*pb.PersonBlocked)
 	if !ok {
 		return
 	}
 	for _, s := range h.sessions(userKey{e.Ref.Tenant, entity.UserNumber(e.Ref.Tenant, blocked.UserId)}) {
-		s.doubtAll()
+		s.recheckAll()
 	}
 }
 
-func (s *Session) doubtAll() {
-	defer s.caught()
+func (s *Session) recheckAll() {
+	defer s.recoverPanic()
 	s.mu.Lock()
 	defer s.unlock()
-	s.doubtWatched()
+	s.recheckWatched()
 }
 
-// doubtWatched doubts all channels to which the client has subscribed. The caller holds mu.
-func (s *Session) doubtWatched() {
+// recheckWatched doubts all channels to which the client has subscribed. The caller holds mu.
+func (s *Session) recheckWatched() {
 	for i := range s.channels {
-		s.doubt(&s.channels[i])
+		s.recheck(&s.channels[i])
 	}
 }
 
-// heedSignal reacts to a signal that was passed to the session. The caller holds mu.
-func (s *Session) heedSignal(e *entity.Event, named bool) {
+// onSignal reacts to a signal that was passed to the session. The caller holds mu.
+func (s *Session) onSignal(e *entity.Event, named bool) {
 	switch e.Body.(type) {
 	case *pb.AccessChanged:
 		if named {
-			s.doubtWatched()
+			s.recheckWatched()
 		} else {
-			s.doubt(s.find(e.Ref))
+			s.recheck(s.find(e.Ref))
 		}
 	case *pb.Commented:
 		if (uint64(e.At)/1000+s.caller.Number)%recheckEvery == 0 {
-			s.doubt(s.find(e.Ref))
+			s.recheck(s.find(e.Ref))
 		}
 	}
 }
 
-// doubt makes the session read the position of a watched channel again. c may be nil. The caller holds mu.
-func (s *Session) doubt(c *channel) {
+// recheck makes the session read the position of a watched channel again. c may be nil. The caller holds mu.
+func (s *Session) recheck(c *channel) {
 	if c != nil && c.watched && !c.ending {
-		c.doubted, s.behind = true, true
+		c.needsRecheck, s.behind = true, true
 		s.stale = s.stale || s.reading
 	}
 }

@@ -10,48 +10,50 @@ import (
 
 func TestAChannelEndsWithoutAnEventOfItsLog(t *testing.T) {
 	ann := caller(1, "ann", "phone")
-	signal := func(w *world, from entity.Ref, body entity.Message, to *entity.Audience, at int64) {
+	signal := func(fx *fixture, from entity.Ref, body entity.Message, to *entity.Audience, at int64) {
 		e := event(from, 0, body)
 		e.Audience, e.At = to, at
-		w.hub.Published(e)
-		w.hub.Released()
+		fx.hub.Published(e)
+		fx.hub.Released()
 	}
-	for name, cause := range map[string]func(w *world, thread entity.Ref){
-		"they leave the tribe": func(w *world, _ entity.Ref) { w.emit(ann.Ref(), "ann", &pb.DialogLeft{ConversationId: 9}) },
-		"they block somebody":  func(w *world, _ entity.Ref) { w.emit(ann.Ref(), "ann", &pb.PersonBlocked{UserId: "bob"}) },
-		"a friendship ends":    func(w *world, _ entity.Ref) { w.emit(ann.Ref(), "ann", &pb.FriendChanged{UserId: "bob"}) },
-		"somebody blocks them": func(w *world, _ entity.Ref) {
-			w.emit(caller(1, "bob", "").Ref(), "bob", &pb.PersonBlocked{UserId: "ann"})
+	for name, cause := range map[string]func(fx *fixture, thread entity.Ref){
+		"they leave the tribe": func(fx *fixture, _ entity.Ref) { fx.emit(ann.Ref(), "ann", &pb.DialogLeft{ConversationId: 9}) },
+		"they block somebody":  func(fx *fixture, _ entity.Ref) { fx.emit(ann.Ref(), "ann", &pb.PersonBlocked{UserId: "bob"}) },
+		"a friendship ends":    func(fx *fixture, _ entity.Ref) { fx.emit(ann.Ref(), "ann", &pb.FriendChanged{UserId: "bob"}) },
+		"somebody blocks them": func(fx *fixture, _ entity.Ref) {
+			fx.emit(caller(1, "bob", "").Ref(), "bob", &pb.PersonBlocked{UserId: "ann"})
 		},
-		"the thread says so": func(w *world, thread entity.Ref) { signal(w, thread, &pb.AccessChanged{}, entity.AllSubscribers, 1) },
-		"the tribe tells them": func(w *world, _ entity.Ref) {
-			signal(w, entity.Conversation(1, 9), &pb.AccessChanged{}, &entity.Audience{Users: []uint64{ann.Number}}, 1)
+		"the thread says so": func(fx *fixture, thread entity.Ref) {
+			signal(fx, thread, &pb.AccessChanged{}, entity.AllSubscribers, 1)
 		},
-		"comments go on for long": func(w *world, thread entity.Ref) {
+		"the tribe tells them": func(fx *fixture, _ entity.Ref) {
+			signal(fx, entity.Conversation(1, 9), &pb.AccessChanged{}, &entity.Audience{Users: []uint64{ann.Number}}, 1)
+		},
+		"comments go on for long": func(fx *fixture, thread entity.Ref) {
 			for second := range int64(recheckEvery) {
-				signal(w, thread, &pb.Commented{}, entity.AllSubscribers, second*1000)
+				signal(fx, thread, &pb.Commented{}, entity.AllSubscribers, second*1000)
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
-			thread, l := w.large(5, 0, "ann"), w.open(wire.JSON)
-			l.connect("ann")
-			l.watch("c:5")
-			cause(w, thread)
-			w.settle()
-			if l.session.find(thread) == nil {
+			fx := newFixture(t)
+			thread, fc := fx.large(5, 0, "ann"), fx.open(wire.JSON)
+			fc.connect("ann")
+			fc.watch("c:5")
+			cause(fx, thread)
+			fx.settle()
+			if fc.session.find(thread) == nil {
 				t.Fatal("the channel has ended, although they may still read")
 			}
-			cause(w, thread)
-			for len(w.work) > 1 || len(w.work) == 1 && !l.session.reading {
-				w.do()
+			cause(fx, thread)
+			for len(fx.work) > 1 || len(fx.work) == 1 && !fc.session.reading {
+				fx.do()
 			}
-			w.do() // The position is read, and the answer is on its way.
-			delete(w.log(thread).reach, "ann")
-			cause(w, thread)
-			w.settle()
-			if l.session.find(thread) != nil {
+			fx.do() // The position is read, and the answer is on its way.
+			delete(fx.log(thread).reach, "ann")
+			cause(fx, thread)
+			fx.settle()
+			if fc.session.find(thread) != nil {
 				t.Error("the session still has the channel")
 			}
 		})
@@ -59,10 +61,10 @@ func TestAChannelEndsWithoutAnEventOfItsLog(t *testing.T) {
 }
 
 func TestAVeiledEventSaysOnlyThatThereIsOne(t *testing.T) {
-	w := newWorld(t)
-	tribe, l := w.conversation(5, 1, "ann", "bob"), w.open(wire.JSON)
-	l.connect("ann")
-	w.emit(tribe, "bob", &pb.MessageSent{}, func(e *entity.Event) { e.Stubbed = true })
-	w.say(tribe, "hi")
-	expect(t, l.got(), "c:5 #2 Veiled", "c:5 #3 MessageSent")
+	fx := newFixture(t)
+	tribe, fc := fx.conversation(5, 1, "ann", "bob"), fx.open(wire.JSON)
+	fc.connect("ann")
+	fx.emit(tribe, "bob", &pb.MessageSent{}, func(e *entity.Event) { e.Stubbed = true })
+	fx.say(tribe, "hi")
+	expect(t, fc.got(), "c:5 #2 Veiled", "c:5 #3 MessageSent")
 }

@@ -9,38 +9,38 @@ import (
 
 // In a cluster, somebody is online or in a room if they are on any node. So each hub tells the others who comes and leaves.
 
-// elsewhere knows who is online on other nodes. Their guests in rooms are in the rooms themselves.
-type elsewhere struct {
-	watcher atomic.Pointer[func(entity.PresenceChange)] // nil: there are no other nodes
-	telling sync.Mutex                                  // held from looking whether a user is here until the watcher knows it
+// remotePresence knows who is online on other nodes. Their guests in rooms are in the rooms themselves.
+type remotePresence struct {
+	watcher  atomic.Pointer[func(entity.PresenceChange)] // nil: there are no other nodes
+	notifyMu sync.Mutex                                  // held from looking whether a user is here until the watcher knows it
 
 	mu    sync.RWMutex // guards nodes
 	nodes map[userKey]uint8
 }
 
-func (e *elsewhere) has(k userKey) bool {
-	if e.watcher.Load() == nil {
+func (r *remotePresence) has(k userKey) bool {
+	if r.watcher.Load() == nil {
 		return false
 	}
-	e.mu.RLock()
-	defer e.mu.RUnlock()
-	return e.nodes[k] > 0
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.nodes[k] > 0
 }
 
 // WatchPresence has moved called for everybody who comes to this node or to a room here, or leaves, and sometimes again. It must not block.
 func (h *Hub) WatchPresence(moved func(entity.PresenceChange)) {
-	h.elsewhere.watcher.Store(&moved)
+	h.remote.watcher.Store(&moved)
 	h.rooms.mu.Lock()
 	defer h.rooms.mu.Unlock()
 	h.rooms.moved = moved
 }
 
-// tellOthers tells the other nodes whether a user is online here.
-func (h *Hub) tellOthers(c entity.Caller) {
-	if moved := h.elsewhere.watcher.Load(); moved != nil {
-		h.elsewhere.telling.Lock()
-		defer h.elsewhere.telling.Unlock()
-		(*moved)(entity.PresenceChange{Tenant: c.Tenant, User: c.User, Left: !h.here(keyOf(c))})
+// broadcastPresence tells the other nodes whether a user is online here.
+func (h *Hub) broadcastPresence(c entity.Caller) {
+	if moved := h.remote.watcher.Load(); moved != nil {
+		h.remote.notifyMu.Lock()
+		defer h.remote.notifyMu.Unlock()
+		(*moved)(entity.PresenceChange{Tenant: c.Tenant, User: c.User, Left: !h.onlineLocally(keyOf(c))})
 	}
 }
 
@@ -50,18 +50,18 @@ func (h *Hub) LocalPresence() (all []entity.PresenceChange) {
 		all = append(all, entity.PresenceChange{Tenant: s.caller.Tenant, User: s.caller.User})
 	})
 	h.presence.mu.Lock()
-	for _, t := range h.presence.turns {
-		if t.was {
-			all = append(all, entity.PresenceChange{Tenant: t.caller.Tenant, User: t.caller.User})
+	for _, u := range h.presence.updates {
+		if u.reported {
+			all = append(all, entity.PresenceChange{Tenant: u.caller.Tenant, User: u.caller.User})
 		}
 	}
 	h.presence.mu.Unlock()
 	h.rooms.mu.RLock()
 	defer h.rooms.mu.RUnlock()
 	for ref, r := range h.rooms.of {
-		for _, g := range r.guests {
-			if len(g.sessions) > 0 {
-				all = append(all, entity.PresenceChange{Tenant: ref.Tenant, User: g.User, Room: ref.ID})
+		for _, o := range r.guests {
+			if len(o.sessions) > 0 {
+				all = append(all, entity.PresenceChange{Tenant: ref.Tenant, User: o.User, Room: ref.ID})
 			}
 		}
 	}
@@ -72,45 +72,45 @@ func (h *Hub) LocalPresence() (all []entity.PresenceChange) {
 func (h *Hub) ApplyRemotePresence(m entity.PresenceChange) {
 	k := userKey{m.Tenant, entity.UserNumber(m.Tenant, m.User)}
 	if m.Room != 0 {
-		h.rooms.elsewhere(entity.Conversation(m.Tenant, m.Room), k.number, m)
+		h.rooms.applyRemote(entity.Conversation(m.Tenant, m.Room), k.number, m)
 		return
 	}
-	e := &h.elsewhere
-	e.mu.Lock()
-	if e.nodes == nil {
-		e.nodes = map[userKey]uint8{}
+	r := &h.remote
+	r.mu.Lock()
+	if r.nodes == nil {
+		r.nodes = map[userKey]uint8{}
 	}
 	if !m.Left {
-		e.nodes[k]++
-	} else if e.nodes[k]--; e.nodes[k] == 0 {
-		delete(e.nodes, k)
+		r.nodes[k]++
+	} else if r.nodes[k]--; r.nodes[k] == 0 {
+		delete(r.nodes, k)
 	}
-	e.mu.Unlock()
-	h.people.note(k)
+	r.mu.Unlock()
+	h.people.markChanged(k)
 }
 
-// elsewhere seats somebody whom another node has let in, whether there is room or not, or lets them go.
-func (all *rooms) elsewhere(ref entity.Ref, number uint64, m entity.PresenceChange) {
+// applyRemote seats somebody whom another node has let in, whether there is room or not, or lets them go.
+func (all *rooms) applyRemote(ref entity.Ref, number uint64, m entity.PresenceChange) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	g := all.seat(ref, number, m.User)
+	o := all.seat(ref, number, m.User)
 	if !m.Left {
-		g.nodes++
+		o.nodes++
 		return
 	}
-	g.nodes--
+	o.nodes--
 	all.unseat(ref, number)
 }
 
 // SignalsLost has all sessions check the channels that their clients have subscribed to, because a signal that ends one may be lost.
 func (h *Hub) SignalsLost() {
-	h.each((*Session).doubtAll)
+	h.each((*Session).recheckAll)
 	h.flush()
 }
 
 // DisconnectAll ends all sessions, so that their clients connect to another node.
 func (h *Hub) DisconnectAll() {
-	h.each(func(s *Session) { s.Disconnect(CutOff) })
+	h.each(func(s *Session) { s.Disconnect(NoLeader) })
 	h.flush()
 }
 

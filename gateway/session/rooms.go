@@ -16,29 +16,29 @@ import (
 type rooms struct {
 	mu      sync.RWMutex // guards the fields below; a session's mu may be held when it is locked
 	of      map[entity.Ref]*room
-	stirred map[entity.Ref]*room        // those in which people have come or gone since the last round
+	changed map[entity.Ref]*room        // those in which people have come or gone since the last round
 	next    time.Time                   // of the next round
 	moved   func(entity.PresenceChange) // tells the other nodes of a cluster; nil: there are none
 }
 
 type room struct {
-	guests     []*guest // by ticket
-	byNumber   map[uint64]*guest
-	tickets    uint64 // the last one
-	came, went uint32 // since the last round
+	guests       []*occupant // by ticket
+	byNumber     map[uint64]*occupant
+	tickets      uint64 // the last one
+	joined, left uint32 // since the last round
 }
 
-// A guest is a person in a room. They take one seat with all their sessions.
-type guest struct {
+// A occupant is a person in a room. They take one seat with all their sessions.
+type occupant struct {
 	entity.Occupant
 	blocked  []uint64 // as in entity.RoomAccess
 	sessions []*Session
 	nodes    int // the other ones on which they are in the room
 }
 
-// crowdEvery is how often a room hears that people have come or gone. A signal for each of them would be 50 million frames
+// occupancyInterval is how often a room hears that people have come or gone. A signal for each of them would be 50 million frames
 // while 10,000 come.
-const crowdEvery = time.Second
+const occupancyInterval = time.Second
 
 // InRoom implements entity.RoomPresence.
 func (h *Hub) InRoom(ref entity.Ref, user uint64) bool {
@@ -57,15 +57,15 @@ func (h *Hub) Occupants(ref entity.Ref, after uint64, limit int) (page []entity.
 		return nil, 0
 	}
 	rest := r.guests[r.index(after+1):]
-	for _, g := range rest[:min(limit, len(rest))] {
-		page = append(page, g.Occupant)
+	for _, o := range rest[:min(limit, len(rest))] {
+		page = append(page, o.Occupant)
 	}
 	return page, len(r.guests)
 }
 
 // index returns the place of the first guest whose ticket is not less than one.
 func (r *room) index(ticket uint64) int {
-	i, _ := slices.BinarySearchFunc(r.guests, ticket, func(g *guest, t uint64) int { return cmp.Compare(g.JoinOrder, t) })
+	i, _ := slices.BinarySearchFunc(r.guests, ticket, func(o *occupant, t uint64) int { return cmp.Compare(o.JoinOrder, t) })
 	return i
 }
 
@@ -76,37 +76,37 @@ func (all *rooms) enter(ref entity.Ref, s *Session, seating *entity.RoomAccess) 
 	if r := all.of[ref]; r != nil && r.byNumber[s.caller.Number] == nil && len(r.guests) >= seating.Capacity {
 		return false
 	}
-	g := all.seat(ref, s.caller.Number, s.caller.User)
-	if g.blocked = seating.Blocked; !slices.Contains(g.sessions, s) {
-		g.sessions = append(g.sessions, s)
-		all.tellOthers(ref, g)
+	o := all.seat(ref, s.caller.Number, s.caller.User)
+	if o.blocked = seating.Blocked; !slices.Contains(o.sessions, s) {
+		o.sessions = append(o.sessions, s)
+		all.broadcast(ref, o)
 	}
 	return true
 }
 
 // seat returns a guest, who may be new. The caller holds mu.
-func (all *rooms) seat(ref entity.Ref, number uint64, user string) *guest {
+func (all *rooms) seat(ref entity.Ref, number uint64, user string) *occupant {
 	r := all.of[ref]
 	if r == nil {
 		if all.of == nil {
-			all.of, all.stirred = map[entity.Ref]*room{}, map[entity.Ref]*room{}
+			all.of, all.changed = map[entity.Ref]*room{}, map[entity.Ref]*room{}
 		}
-		r = &room{byNumber: map[uint64]*guest{}}
+		r = &room{byNumber: map[uint64]*occupant{}}
 		all.of[ref] = r
 	}
-	g := r.byNumber[number]
-	if g == nil {
+	o := r.byNumber[number]
+	if o == nil {
 		r.tickets++
-		r.came++
-		g = &guest{Occupant: entity.Occupant{User: user, JoinOrder: r.tickets}}
-		r.guests, r.byNumber[number], all.stirred[ref] = append(r.guests, g), g, r
+		r.joined++
+		o = &occupant{Occupant: entity.Occupant{User: user, JoinOrder: r.tickets}}
+		r.guests, r.byNumber[number], all.changed[ref] = append(r.guests, o), o, r
 	}
-	return g
+	return o
 }
 
-func (all *rooms) tellOthers(ref entity.Ref, g *guest) {
+func (all *rooms) broadcast(ref entity.Ref, o *occupant) {
 	if all.moved != nil {
-		all.moved(entity.PresenceChange{Tenant: ref.Tenant, User: g.User, Room: ref.ID, Left: len(g.sessions) == 0})
+		all.moved(entity.PresenceChange{Tenant: ref.Tenant, User: o.User, Room: ref.ID, Left: len(o.sessions) == 0})
 	}
 }
 
@@ -118,50 +118,50 @@ func (all *rooms) leave(ref entity.Ref, s *Session) {
 	if r == nil || r.byNumber[s.caller.Number] == nil {
 		return
 	}
-	g := r.byNumber[s.caller.Number]
-	g.sessions = slices.DeleteFunc(g.sessions, func(other *Session) bool { return other == s })
-	all.tellOthers(ref, g)
+	o := r.byNumber[s.caller.Number]
+	o.sessions = slices.DeleteFunc(o.sessions, func(other *Session) bool { return other == s })
+	all.broadcast(ref, o)
 	all.unseat(ref, s.caller.Number)
 }
 
 // unseat frees the seat of a guest, unless they are still there. The caller holds mu.
 func (all *rooms) unseat(ref entity.Ref, number uint64) {
 	r := all.of[ref]
-	g := r.byNumber[number]
-	if len(g.sessions) > 0 || g.nodes > 0 {
+	o := r.byNumber[number]
+	if len(o.sessions) > 0 || o.nodes > 0 {
 		return
 	}
-	i := r.index(g.JoinOrder)
+	i := r.index(o.JoinOrder)
 	r.guests = slices.Delete(r.guests, i, i+1)
 	delete(r.byNumber, number)
-	r.went++
-	if all.stirred[ref] = r; len(r.guests) == 0 {
+	r.left++
+	if all.changed[ref] = r; len(r.guests) == 0 {
 		delete(all.of, ref)
-		delete(all.stirred, ref)
+		delete(all.changed, ref)
 	}
 }
 
-// appendHearers appends the sessions in a room whose users have not blocked a speaker. No user has the number 0.
-func (all *rooms) appendHearers(to []*Session, ref entity.Ref, speaker uint64) []*Session {
+// appendRecipients appends the sessions in a room whose users have not blocked a speaker. No user has the number 0.
+func (all *rooms) appendRecipients(to []*Session, ref entity.Ref, speaker uint64) []*Session {
 	all.mu.RLock()
 	defer all.mu.RUnlock()
 	if r := all.of[ref]; r != nil {
-		for _, g := range r.guests {
-			if _, blocked := slices.BinarySearch(g.blocked, speaker); !blocked {
-				to = append(to, g.sessions...)
+		for _, o := range r.guests {
+			if _, blocked := slices.BinarySearch(o.blocked, speaker); !blocked {
+				to = append(to, o.sessions...)
 			}
 		}
 	}
 	return to
 }
 
-// hearing returns the sessions that get an event for watchers. It is used like watching.
-func (h *Hub) hearing(e *entity.Event) []*Session {
+// recipients returns the sessions that get an event for watchers. It is used like watching.
+func (h *Hub) recipients(e *entity.Event) []*Session {
 	said, ok := e.Body.(*pb.RoomSaid)
 	if !ok {
-		return h.watching(e.Ref)
+		return h.subscribersOf(e.Ref)
 	}
-	h.watchers = h.rooms.appendHearers(h.watchers[:0], e.Ref, entity.UserNumber(e.Ref.Tenant, said.UserId))
+	h.watchers = h.rooms.appendRecipients(h.watchers[:0], e.Ref, entity.UserNumber(e.Ref.Tenant, said.UserId))
 	return h.watchers
 }
 
@@ -178,7 +178,7 @@ func (h *Hub) tickRooms(now time.Time) {
 	for ref, crowd := range crowds {
 		e := h.Registry.Signal(ref, now, crowd)
 		f.Reset(h.Registry.Channel(ref, ""), e)
-		hearers = h.rooms.appendHearers(hearers[:0], ref, 0)
+		hearers = h.rooms.appendRecipients(hearers[:0], ref, 0)
 		for _, s := range hearers {
 			s.deliver(e, f, false, false)
 		}
@@ -189,37 +189,37 @@ func (h *Hub) tickRooms(now time.Time) {
 func (all *rooms) round(now time.Time) map[entity.Ref]*pb.RoomCrowd {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if wait := all.next.Sub(now); len(all.stirred) == 0 || wait > 0 && wait <= crowdEvery { // More: the clock was set back.
+	if wait := all.next.Sub(now); len(all.changed) == 0 || wait > 0 && wait <= occupancyInterval { // More: the clock was set back.
 		return nil
 	}
-	all.next = now.Add(crowdEvery)
-	crowds := make(map[entity.Ref]*pb.RoomCrowd, len(all.stirred))
-	for ref, r := range all.stirred {
-		crowds[ref] = &pb.RoomCrowd{People: uint32(len(r.guests)), Came: r.came, Went: r.went}
-		r.came, r.went = 0, 0
+	all.next = now.Add(occupancyInterval)
+	crowds := make(map[entity.Ref]*pb.RoomCrowd, len(all.changed))
+	for ref, r := range all.changed {
+		crowds[ref] = &pb.RoomCrowd{People: uint32(len(r.guests)), Came: r.joined, Went: r.left}
+		r.joined, r.left = 0, 0
 	}
-	clear(all.stirred)
+	clear(all.changed)
 	return crowds
 }
 
-// heedStanding reacts to a change of the user's standing in a room, and reports whether they are there to hear of it.
+// onRoomStatus reacts to a change of the user's standing in a room, and reports whether they are there to hear of it.
 // Otherwise any admin could send signals to anybody. The caller holds mu.
-func (s *Session) heedStanding(ref entity.Ref, changed *pb.RoomStandingChanged) bool {
+func (s *Session) onRoomStatus(ref entity.Ref, changed *pb.RoomStandingChanged) bool {
 	c := s.find(ref)
 	if changed.Kind != pb.RoomStanding_MUTED && changed.Kind != pb.RoomStanding_ALLOWED { // An admin hears everybody, and may be a minor.
-		s.doubt(c)
+		s.recheck(c)
 	}
-	return c != nil && c.stage == known
+	return c != nil && c.stage == stageKnown
 }
 
-// takesSaid reports whether a signal may be queued. What is said in a room with a low priority is dropped before other
+// acceptsByPriority reports whether a signal may be queued. What is said in a room with a low priority is dropped before other
 // signals, and with a high one after them.
-func (q *queue) takesSaid(e *entity.Event, n int) bool {
+func (q *queue) acceptsByPriority(e *entity.Event, n int) bool {
 	switch said, _ := e.Body.(*pb.RoomSaid); said.GetPriority() {
 	case pb.SayRequest_LOW:
 		return q.pending()+n <= q.budget/4
 	case pb.SayRequest_HIGH:
 		return q.pending()+n <= q.budget/4*3
 	}
-	return q.takesSignal(n)
+	return q.acceptsSignal(n)
 }

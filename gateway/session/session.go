@@ -28,11 +28,11 @@ const (
 // Flush, Tick and Closed, one at a time. The backend and the hub may call other methods
 // at any time.
 type Session struct {
-	hub      *Hub
-	conn     Conn
-	protocol wire.Protocol
-	due      atomic.Int64               // the next time that Tick has something to do, in Unix milliseconds
-	trust    atomic.Pointer[auth.Trust] // for the key of the session's token
+	hub       *Hub
+	conn      Conn
+	protocol  wire.Protocol
+	due       atomic.Int64                   // the next time that Tick has something to do, in Unix milliseconds
+	keyStatus atomic.Pointer[auth.KeyStatus] // for the key of the session's token
 
 	// mu guards the fields below. It is held only briefly, at most while a few hundred
 	// bytes are copied, and never during calls to other objects, except for the hub's
@@ -50,17 +50,17 @@ type Session struct {
 	policy *entity.Policy
 	out    queue
 
-	own      channel   // the user's own log
-	channels []channel // other logs by id, without the quiet ones
-	quiet    []quiet   // the quiet ones; the most active last
-	last     logID     // the log that was read last
-	ended    uint64    // the latest stamp of a position with which a channel ends
-	clock    uint32    // counts deliveries, to find the least recently active channel
+	own      channel          // the user's own log
+	channels []channel        // other logs by id, without the quiet ones
+	compact  []compactChannel // the quiet ones; the most active last
+	last     logID            // the log that was read last
+	ended    uint64           // the latest stamp of a position with which a channel ends
+	clock    uint32           // counts deliveries, to find the least recently active channel
 
-	waiting  []*protocol.Command // commands that arrived while connecting
-	waits    int                 // their size in bytes
-	refusals int32               // refused requests minus granted ones, at least 0
-	shared   int32               // subscriptions to people that were free since the last granted request
+	waiting      []*protocol.Command // commands that arrived while connecting
+	waitingBytes int                 // their size in bytes
+	refusals     int32               // refused requests minus granted ones, at least 0
+	shared       int32               // subscriptions to people that were free since the last granted request
 
 	// In Unix milliseconds; 0: never.
 	authBy, expiresAt, pingAt, pongBy, retryAt int64
@@ -85,7 +85,7 @@ func (h *Hub) OpenSince(conn Conn, p wire.Protocol, accepted time.Time) *Session
 // there is something to write, and starts the next read. Use it to release mu after a
 // change.
 func (s *Session) unlock() {
-	r, wanted, dirty := s.consequences()
+	r, wanted, dirty := s.unlockAndPlan()
 	if dirty {
 		s.conn.Dirty()
 	}
@@ -94,12 +94,12 @@ func (s *Session) unlock() {
 	}
 }
 
-// consequences releases mu, even after a panic, and returns what has to be done now.
-func (s *Session) consequences() (r read, wanted, dirty bool) {
+// unlockAndPlan releases mu, even after a panic, and returns what has to be done now.
+func (s *Session) unlockAndPlan() (r logRead, wanted, dirty bool) {
 	defer s.mu.Unlock()
 	r, wanted = s.nextRead() // First, because it may end channels, which queues a push.
-	dirty = s.out.buf != nil && !s.out.told
-	s.out.told = s.out.told || dirty
+	dirty = s.out.buf != nil && !s.out.notified
+	s.out.notified = s.out.notified || dirty
 	return r, wanted, dirty
 }
 
@@ -224,7 +224,7 @@ func (s *Session) fail(id, code uint32, temporary bool, sentence string) {
 // Tick does the work that is due. It is cheap if no work is due.
 func (s *Session) Tick(now time.Time) {
 	ms := now.UnixMilli()
-	if ms < s.due.Load() && !s.trust.Load().Ended() {
+	if ms < s.due.Load() && !s.keyStatus.Load().Revoked() {
 		return
 	}
 	s.mu.Lock()
@@ -235,7 +235,7 @@ func (s *Session) Tick(now time.Time) {
 		return
 	case passed(s.authBy):
 		s.end(Stale, "")
-	case passed(s.expiresAt), s.trust.Load().Ended():
+	case passed(s.expiresAt), s.keyStatus.Load().Revoked():
 		s.end(Expired, "")
 	case passed(s.pongBy):
 		s.end(NoPong, "")

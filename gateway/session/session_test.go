@@ -17,105 +17,105 @@ import (
 )
 
 // after returns what a line receives after some time has passed.
-func after(w *world, l *line, d time.Duration) []string {
-	w.now = w.now.Add(d)
-	l.session.Tick(w.now)
-	return l.got()
+func after(fx *fixture, fc *fakeConn, d time.Duration) []string {
+	fx.now = fx.now.Add(d)
+	fc.session.Tick(fx.now)
+	return fc.got()
 }
 
 func TestTime(t *testing.T) {
 	t.Run("a client that does not connect is stale", func(t *testing.T) {
-		w := newWorld(t)
-		l := w.open(wire.JSON)
-		expect(t, after(w, l, defaultAuthTimeout-1e6))
-		expect(t, after(w, l, 1e6), "close 3502")
+		fx := newFixture(t)
+		fc := fx.open(wire.JSON)
+		expect(t, after(fx, fc, defaultAuthTimeout-1e6))
+		expect(t, after(fx, fc, 1e6), "close 3502")
 	})
 	t.Run("the time that the server needs does not count", func(t *testing.T) {
-		w := newWorld(t)
-		l := w.open(wire.JSON)
-		l.send(l.connectCommand("ann"))
-		expect(t, after(w, l, time.Minute))
-		w.settle()
-		expect(t, l.got(), "connected u:ann@1")
+		fx := newFixture(t)
+		fc := fx.open(wire.JSON)
+		fc.send(fc.connectCommand("ann"))
+		expect(t, after(fx, fc, time.Minute))
+		fx.settle()
+		expect(t, fc.got(), "connected u:ann@1")
 	})
 	t.Run("a refused client that stays is stale", func(t *testing.T) {
-		w := newWorld(t)
-		l := w.open(wire.JSON)
-		l.send(&protocol.Command{Id: 1, Connect: &protocol.ConnectRequest{Token: "1 ann phone 0"}})
-		l.got()
-		expect(t, after(w, l, defaultAuthTimeout), "close 3502")
+		fx := newFixture(t)
+		fc := fx.open(wire.JSON)
+		fc.send(&protocol.Command{Id: 1, Connect: &protocol.ConnectRequest{Token: "1 ann phone 0"}})
+		fc.got()
+		expect(t, after(fx, fc, defaultAuthTimeout), "close 3502")
 	})
 	t.Run("a ping that is answered is followed by the next", func(t *testing.T) {
-		w := newWorld(t)
-		l := w.open(wire.JSON)
-		l.connect("ann")
-		expect(t, after(w, l, PingEvery.Of(&w.policy)), "ping")
-		l.send(&protocol.Command{})
-		expect(t, after(w, l, PongTimeout.Of(&w.policy)))
-		expect(t, after(w, l, PingEvery.Of(&w.policy)), "ping")
-		expect(t, after(w, l, PongTimeout.Of(&w.policy)), "close 3012")
+		fx := newFixture(t)
+		fc := fx.open(wire.JSON)
+		fc.connect("ann")
+		expect(t, after(fx, fc, PingEvery.Of(&fx.policy)), "ping")
+		fc.send(&protocol.Command{})
+		expect(t, after(fx, fc, PongTimeout.Of(&fx.policy)))
+		expect(t, after(fx, fc, PingEvery.Of(&fx.policy)), "ping")
+		expect(t, after(fx, fc, PongTimeout.Of(&fx.policy)), "close 3012")
 	})
 	t.Run("a token that expires ends the session, unless it is refreshed", func(t *testing.T) {
-		w := newWorld(t)
-		PingEvery.Set(&w.policy, time.Hour)
-		l := w.open(wire.JSON)
-		l.send(&protocol.Command{Id: 1, Connect: &protocol.ConnectRequest{Token: "1 ann phone 60"}})
-		w.settle()
-		l.got()
-		expect(t, after(w, l, time.Minute))
+		fx := newFixture(t)
+		PingEvery.Set(&fx.policy, time.Hour)
+		fc := fx.open(wire.JSON)
+		fc.send(&protocol.Command{Id: 1, Connect: &protocol.ConnectRequest{Token: "1 ann phone 60"}})
+		fx.settle()
+		fc.got()
+		expect(t, after(fx, fc, time.Minute))
 		refresh := func(token string) []string {
-			l.send(&protocol.Command{Id: 2, Refresh: &protocol.RefreshRequest{Token: token}})
-			w.settle()
-			return l.got()
+			fc.send(&protocol.Command{Id: 2, Refresh: &protocol.RefreshRequest{Token: token}})
+			fx.settle()
+			return fc.got()
 		}
 		expect(t, refresh("1 ann phone 0"), "error 109")
 		expect(t, refresh("1 ann phone 90"), "refreshed 90")
-		expect(t, after(w, l, 90*time.Second))
-		expect(t, after(w, l, entity.TokenLeeway.Of(&w.policy)), "close 3005")
+		expect(t, after(fx, fc, 90*time.Second))
+		expect(t, after(fx, fc, entity.TokenLeeway.Of(&fx.policy)), "close 3005")
 	})
 	t.Run("a token of another user or device is not accepted as a refresh", func(t *testing.T) {
 		for _, token := range []string{"1 bob phone", "1 ann tablet", "2 ann phone"} {
-			w := newWorld(t)
-			l := w.open(wire.JSON)
-			l.connect("ann")
-			l.send(&protocol.Command{Id: 2, Refresh: &protocol.RefreshRequest{Token: token}})
-			expect(t, l.got(), "error 101", "close 3500")
+			fx := newFixture(t)
+			fc := fx.open(wire.JSON)
+			fc.connect("ann")
+			fc.send(&protocol.Command{Id: 2, Refresh: &protocol.RefreshRequest{Token: token}})
+			expect(t, fc.got(), "error 101", "close 3500")
 		}
 	})
 }
 
 func TestRemovingAKeyEndsTheSessionsOfItsTokens(t *testing.T) {
-	w := newWorld(t)
-	old, other, l, late := &auth.Trust{}, w.open(wire.JSON), w.open(wire.JSON), w.open(wire.JSON)
-	w.trust = &auth.Trust{}
+	fx := newFixture(t)
+	old, other, fc, late := &auth.KeyStatus{}, fx.open(wire.JSON), fx.open(wire.JSON), fx.open(wire.JSON)
+	fx.trust = &auth.KeyStatus{}
 	other.connect("cat")
-	w.trust = old
-	l.connect("ann")
+	fx.trust = old
+	fc.connect("ann")
 	late.send(&protocol.Command{Id: 1, Connect: &protocol.ConnectRequest{Token: "1 bob phone"}}) // Not answered yet.
-	expect(t, after(w, l, time.Second))
-	old.End()
-	expect(t, after(w, l, 0), "close 3005")
-	expect(t, after(w, late, 0), "close 3005")
-	expect(t, after(w, other, 0))
+	expect(t, after(fx, fc, time.Second))
+	old.Revoke()
+	expect(t, after(fx, fc, 0), "close 3005")
+	expect(t, after(fx, late, 0), "close 3005")
+	expect(t, after(fx, other, 0))
 }
 
 func TestSessionsOfAUser(t *testing.T) {
-	w := newWorld(t)
-	MaxSessions.Set(&w.policy, 2)
-	c := w.conversation(5, 1, "ann")
-	lines := []*line{w.open(wire.JSON), w.open(wire.Protobuf), w.open(wire.JSON)}
-	for _, l := range lines {
-		l.connect("ann", "c:5@1")
+	fx := newFixture(t)
+	MaxSessions.Set(&fx.policy, 2)
+	c := fx.conversation(5, 1, "ann")
+	lines := []*fakeConn{fx.open(wire.JSON), fx.open(wire.Protobuf), fx.open(wire.JSON)}
+	for _, fc := range lines {
+		fc.connect("ann", "c:5@1")
 	}
 	expect(t, lines[0].got(), "close 3504")
-	w.say(c, "hi")
+	fx.say(c, "hi")
 	expect(t, lines[1].got(), "c:5 #2 MessageSent")
 	expect(t, lines[2].got(), "c:5 #2 MessageSent")
-	for _, l := range lines {
-		l.session.Closed()
+	for _, fc := range lines {
+		fc.session.Closed()
 	}
-	for i := range w.hub.users {
-		if n := len(w.hub.users[i].sessions); n != 0 {
+	for i := range fx.hub.users {
+		if n := len(fx.hub.users[i].sessions); n != 0 {
 			t.Errorf("%d users are still in the index", n)
 		}
 	}
@@ -138,16 +138,16 @@ func TestDisconnects(t *testing.T) {
 }
 
 func TestChannelNames(t *testing.T) {
-	w, ann := newWorld(t), caller(1, "ann", "phone")
+	fx, ann := newFixture(t), caller(1, "ann", "phone")
 	for name, want := range map[string]entity.Ref{
 		"u:ann": ann.Ref(), "c:1": entity.Conversation(1, 1), "c:4503599627370495": entity.Conversation(1, 1<<52-1),
 	} {
-		if ref, ok := w.hub.parseChannel(name, ann); !ok || ref != want || w.hub.Registry.Channel(ref, "ann") != name {
+		if ref, ok := fx.hub.parseChannel(name, ann); !ok || ref != want || fx.hub.Registry.Channel(ref, "ann") != name {
 			t.Errorf("%q is %v, %v", name, ref, ok)
 		}
 	}
 	for _, name := range []string{"", "u:", "u:bob", "c:", "c:0", "c:01", "c:+1", "c:-1", "c:1 ", "c:4503599627370496", "c:x", "x:1", "ann"} {
-		if ref, ok := w.hub.parseChannel(name, ann); ok {
+		if ref, ok := fx.hub.parseChannel(name, ann); ok {
 			t.Errorf("%q is %v, want nothing", name, ref)
 		}
 	}
@@ -155,67 +155,67 @@ func TestChannelNames(t *testing.T) {
 
 // An idle session must cost little, because there are very many.
 func TestSizeOfAnIdleSession(t *testing.T) {
-	w := newWorld(t)
-	l := w.open(wire.JSON)
-	l.connect("ann", "c:5@1")
-	if l.session.out.buf != nil || l.session.channels != nil || l.session.waiting != nil {
+	fx := newFixture(t)
+	fc := fx.open(wire.JSON)
+	fc.connect("ann", "c:5@1")
+	if fc.session.out.buf != nil || fc.session.channels != nil || fc.session.waiting != nil {
 		t.Error("an idle session holds a buffer, channels or commands")
 	}
-	if n := l.dirty.Load(); n == 0 || n > 3 {
+	if n := fc.dirty.Load(); n == 0 || n > 3 {
 		t.Errorf("the connection was called dirty %d times", n)
 	}
 }
 
 func TestAReconnectingPhoneLeavesTheLaptopConnected(t *testing.T) {
-	w := newWorld(t)
-	MaxSessions.Set(&w.policy, 3)
-	laptop := w.open(wire.JSON)
+	fx := newFixture(t)
+	MaxSessions.Set(&fx.policy, 3)
+	laptop := fx.open(wire.JSON)
 	cmd := laptop.connectCommand("ann")
 	cmd.Connect.Token = "1 ann laptop"
 	laptop.send(cmd)
-	w.settle()
+	fx.settle()
 	laptop.got()
 	for range 3 {
-		w.open(wire.JSON).connect("ann")
-		w.settle()
+		fx.open(wire.JSON).connect("ann")
+		fx.settle()
 	}
 	expect(t, laptop.got())
 }
 
 func TestAPanicEndsOnlyItsSession(t *testing.T) {
-	cases := map[string]func(w *world, l *line){
-		"in a result": func(w *world, l *line) {
-			w.reply = func(*entity.Call) entity.Result { return entity.Result{} } // The result has neither a reply nor an error.
-			l.rpc("Dialogs.List", `{}`)
-			w.settle()
+	cases := map[string]func(fx *fixture, fc *fakeConn){
+		"in a result": func(fx *fixture, fc *fakeConn) {
+			fx.reply = func(*entity.Call) entity.Result { return entity.Result{} } // The result has neither a reply nor an error.
+			fc.rpc("Dialogs.List", `{}`)
+			fx.settle()
 		},
-		"in a position": func(w *world, l *line) {
-			l.session.channels = []channel{{id: idOf(entity.Conversation(1, 5)), stage: fresh}}
-			l.session.conn = nil // The session needs it to report new data.
-			l.session.positioned([]entity.Position{{Ref: entity.Conversation(1, 5), Epoch: "e"}})
-			l.session.conn = l
+		"in a position": func(fx *fixture, fc *fakeConn) {
+			fc.session.channels = []channel{{id: idOf(entity.Conversation(1, 5)), stage: stageUnannounced}}
+			fc.session.conn = nil // The session needs it to report new data.
+			fc.session.onPositions([]entity.Position{{Ref: entity.Conversation(1, 5), Epoch: "e"}})
+			fc.session.conn = fc
 		},
-		"in a page": func(_ *world, l *line) {
-			l.session.replayed(read{ref: l.session.caller.Ref()}, entity.Page{Events: []*entity.Event{nil}})
+		"in a page": func(_ *fixture, fc *fakeConn) {
+			fc.session.onReplay(logRead{ref: fc.session.caller.Ref()}, entity.Page{Events: []*entity.Event{nil}})
 		},
-		"in a publication": func(w *world, l *line) {
-			l.session.channels = []channel{{id: idOf(entity.Conversation(1, 5))}}
-			l.session.conn = nil
+		"in a publication": func(fx *fixture, fc *fakeConn) {
+			fc.session.channels = []channel{{id: idOf(entity.Conversation(1, 5))}}
+			fc.session.conn = nil
 			e := event(entity.Conversation(1, 5), 1, &pb.MessageSent{})
-			e.Audience = &entity.Audience{Users: []uint64{l.session.caller.Number}}
-			w.hub.Published(e)
-			l.session.conn = l
+			e.Audience = &entity.Audience{Users: []uint64{fc.session.caller.Number}}
+			fx.hub.Published(e)
+			fc.session.conn = fc
 		},
 	}
 	for name, panics := range cases {
 		t.Run(name, func(t *testing.T) {
 			var log bytes.Buffer
-			w := newWorld(t, func(c *Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) })
-			l, other := w.open(wire.JSON), w.open(wire.JSON)
-			l.connect("ann")
+			fx := newFixture(t, func(c *Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) })
+			fc, other := fx.open(wire.JSON), fx.open(wire.JSON)
+			fc.connect("ann")
 			other.connect("bob")
-			panics(w, l)
-			if got := l.got(); len(got) == 0 || got[len(got)-1] != "close 3004" {
+			panics(fx, fc)
+			if got := fc.got(); len(got) == 0 || got[len(got)-1] != "close 3004" {
 				t.Errorf("got %q, want close 3004", got)
 			}
 			if !strings.Contains(log.String(), "a session panicked") {
@@ -230,20 +230,20 @@ func TestAPanicEndsOnlyItsSession(t *testing.T) {
 
 func TestAUserHasOneLimitForAllSessions(t *testing.T) {
 	requests := ratelimit.NewRequests()
-	w := newWorld(t, func(c *Config) { c.Requests = requests })
-	ratelimit.RequestsPerMinute.Set(&w.policy, 60)
-	ratelimit.RequestBurst.Set(&w.policy, 3)
-	phone, laptop := w.open(wire.JSON), w.open(wire.JSON)
+	fx := newFixture(t, func(c *Config) { c.Requests = requests })
+	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)
+	ratelimit.RequestBurst.Set(&fx.policy, 3)
+	phone, laptop := fx.open(wire.JSON), fx.open(wire.JSON)
 	phone.connect("ann")
 	laptop.connect("ann")
-	ping := func(l *line) []string {
-		l.send(&protocol.Command{Id: l.next(), Ping: &protocol.PingRequest{}})
-		return l.got()
+	ping := func(fc *fakeConn) []string {
+		fc.send(&protocol.Command{Id: fc.next(), Ping: &protocol.PingRequest{}})
+		return fc.got()
 	}
 	expect(t, ping(phone), "pinged")
 	expect(t, ping(laptop), "pinged")
 	// The third request comes over another connection.
-	if wait := requests.Take(ratelimit.UserOf(phone.session.caller), &w.policy, w.now); wait != 0 {
+	if wait := requests.Take(ratelimit.UserOf(phone.session.caller), &fx.policy, fx.now); wait != 0 {
 		t.Errorf("wait = %v, want none", wait)
 	}
 	expect(t, ping(phone), "error 111")

@@ -26,10 +26,10 @@ func (h *Hub) signOutsOf(tenant entity.Tenant, number uint64) *atomic.Uint32 {
 // longer valid.
 func (h *Hub) SignOuts(c entity.Caller) uint32 { return h.signOutsOf(c.Tenant, c.Number).Load() }
 
-// ousted ends the session if err says that its device was signed out or that its user is
+// endIfSignedOut ends the session if err says that its device was signed out or that its user is
 // restricted. The command gets no reply, because an error code would hide the disconnect code
 // from the app.
-func (s *Session) ousted(err *entity.Error) bool {
+func (s *Session) endIfSignedOut(err *entity.Error) bool {
 	var why *Disconnect
 	switch err.Code {
 	case entity.Unauthorized:
@@ -45,8 +45,8 @@ func (s *Session) ousted(err *entity.Error) bool {
 	return true
 }
 
-// ousting returns which devices an event in a user's log ends, and why. For most events it returns nil.
-func ousting(e *entity.Event) (ends func(device string) bool, why *Disconnect) {
+// signedOutBy returns which devices an event in a user's log ends, and why. For most events it returns nil.
+func signedOutBy(e *entity.Event) (ends func(device string) bool, why *Disconnect) {
 	all := func(string) bool { return true }
 	switch out := e.Body.(type) {
 	case *pb.DeviceSignedOut:
@@ -66,13 +66,13 @@ func ousting(e *entity.Event) (ends func(device string) bool, why *Disconnect) {
 
 // SignedOutDevices returns which devices of its user an event ends, or nil if none.
 func (*Hub) SignedOutDevices(e *entity.Event) func(device string) bool {
-	ends, _ := ousting(e)
+	ends, _ := signedOutBy(e)
 	return ends
 }
 
-// oust ends the sessions that an event ends.
-func (h *Hub) oust(e *entity.Event) {
-	ends, why := ousting(e)
+// endSignedOut ends the sessions that an event ends.
+func (h *Hub) endSignedOut(e *entity.Event) {
+	ends, why := signedOutBy(e)
 	if ends == nil {
 		return
 	}

@@ -13,11 +13,11 @@ import (
 )
 
 // on connects one of ann's devices.
-func (l *line) on(device string) {
-	l.w.t.Helper()
-	l.send(&protocol.Command{Id: l.next(), Connect: &protocol.ConnectRequest{Token: "1 ann " + device}})
-	l.w.settle()
-	l.got()
+func (fc *fakeConn) on(device string) {
+	fc.fx.t.Helper()
+	fc.send(&protocol.Command{Id: fc.next(), Connect: &protocol.ConnectRequest{Token: "1 ann " + device}})
+	fc.fx.settle()
+	fc.got()
 }
 
 func TestSigningOutEndsTheSessionsOfADevice(t *testing.T) {
@@ -30,27 +30,27 @@ func TestSigningOutEndsTheSessionsOfADevice(t *testing.T) {
 		{&pb.DeviceSignedOut{DeviceId: "watch"}, nil},
 		{&pb.AccountErased{}, map[string]bool{"phone": true, "laptop": true, "tablet": true}},
 	} {
-		w := newWorld(t)
-		lines := map[string][]*line{}
+		fx := newFixture(t)
+		lines := map[string][]*fakeConn{}
 		for _, device := range []string{"phone", "laptop", "laptop", "tablet"} {
-			l := w.open(wire.JSON)
-			l.on(device)
-			lines[device] = append(lines[device], l)
+			fc := fx.open(wire.JSON)
+			fc.on(device)
+			lines[device] = append(lines[device], fc)
 		}
-		bob := w.open(wire.JSON)
+		bob := fx.open(wire.JSON)
 		bob.connect("bob")
 		ann := caller(1, "ann", "phone")
-		before := w.hub.SignOuts(ann)
-		w.emit(ann.Ref(), "ann", c.out)
-		if w.hub.SignOuts(ann) == before {
+		before := fx.hub.SignOuts(ann)
+		fx.emit(ann.Ref(), "ann", c.out)
+		if fx.hub.SignOuts(ann) == before {
 			t.Error("SignOuts did not change")
 		}
 		for device, all := range lines {
-			for _, l := range all {
+			for _, fc := range all {
 				if c.ends[device] {
-					expect(t, l.got(), "close 4502")
+					expect(t, fc.got(), "close 4502")
 				} else {
-					expect(t, l.got(), "u:ann #2 DeviceSignedOut")
+					expect(t, fc.got(), "u:ann #2 DeviceSignedOut")
 				}
 			}
 		}
@@ -61,15 +61,15 @@ func TestSigningOutEndsTheSessionsOfADevice(t *testing.T) {
 // The device was registered before it was signed out, but its session is not connected
 // yet.
 func TestAConnectingDeviceIsSignedOut(t *testing.T) {
-	w := newWorld(t)
-	l := w.open(wire.JSON)
-	l.send(l.connectCommand("ann"))
-	l.rpc("Messages.Send", `{}`)
-	w.do() // The device is registered.
-	w.emit(caller(1, "ann", "phone").Ref(), "ann", &pb.DeviceSignedOut{DeviceId: "phone"})
-	w.settle()
-	expect(t, l.got(), "close 4502")
-	for _, c := range w.calls {
+	fx := newFixture(t)
+	fc := fx.open(wire.JSON)
+	fc.send(fc.connectCommand("ann"))
+	fc.rpc("Messages.Send", `{}`)
+	fx.do() // The device is registered.
+	fx.emit(caller(1, "ann", "phone").Ref(), "ann", &pb.DeviceSignedOut{DeviceId: "phone"})
+	fx.settle()
+	expect(t, fc.got(), "close 4502")
+	for _, c := range fx.calls {
 		if c.Method.Name == "Messages.Send" {
 			t.Error("the commands that it had sent meanwhile were run")
 		}
@@ -85,13 +85,13 @@ func TestTheTokensOfASignedOutDevice(t *testing.T) {
 		{entity.Expired, "error 109"}, // The SDK gets a new one.
 		{entity.Overloaded, "error 503"},
 	} {
-		w := newWorld(t)
-		connecting, connected := w.open(wire.JSON), w.open(wire.JSON)
+		fx := newFixture(t)
+		connecting, connected := fx.open(wire.JSON), fx.open(wire.JSON)
 		connected.connect("ann")
-		w.out = entity.Errorf(c.code, "no")
+		fx.out = entity.Errorf(c.code, "no")
 		expect(t, connecting.connect("ann"), c.want)
 		connected.send(&protocol.Command{Id: 9, Refresh: &protocol.RefreshRequest{Token: "1 ann phone"}})
-		w.settle()
+		fx.settle()
 		expect(t, connected.got(), c.want)
 	}
 }
@@ -99,63 +99,63 @@ func TestTheTokensOfASignedOutDevice(t *testing.T) {
 // The user does not meet a requirement of their tenant: at once, when the token is replaced, or
 // later.
 func TestARestrictedUserIsDisconnected(t *testing.T) {
-	w := newWorld(t)
-	connecting, phone, laptop, bob := w.open(wire.JSON), w.open(wire.JSON), w.open(wire.JSON), w.open(wire.JSON)
+	fx := newFixture(t)
+	connecting, phone, laptop, bob := fx.open(wire.JSON), fx.open(wire.JSON), fx.open(wire.JSON), fx.open(wire.JSON)
 	phone.connect("ann")
 	laptop.on("laptop")
 	bob.connect("bob")
 	ann := caller(1, "ann", "phone")
-	w.out = entity.Errorf(entity.Restricted, "say when you were born")
+	fx.out = entity.Errorf(entity.Restricted, "say when you were born")
 	expect(t, connecting.connect("ann"), "close 4503")
 	phone.send(&protocol.Command{Id: 9, Refresh: &protocol.RefreshRequest{Token: "1 ann phone"}})
-	w.settle()
+	fx.settle()
 	expect(t, phone.got(), "close 4503")
-	before := w.hub.SignOuts(ann)
-	w.emit(ann.Ref(), "ann", &pb.UserRestricted{})
+	before := fx.hub.SignOuts(ann)
+	fx.emit(ann.Ref(), "ann", &pb.UserRestricted{})
 	expect(t, laptop.got(), "close 4503")
 	expect(t, bob.got())
-	if w.hub.SignOuts(ann) == before {
+	if fx.hub.SignOuts(ann) == before {
 		t.Error("SignOuts did not change, so HTTP would not notice it")
 	}
 }
 
 // If a device signs itself out, the reply is the last thing that it receives.
 func TestADeviceThatSignsItselfOutGetsTheReply(t *testing.T) {
-	w := newWorld(t)
-	w.reply = func(c *entity.Call) entity.Result {
+	fx := newFixture(t)
+	fx.reply = func(c *entity.Call) entity.Result {
 		return entity.Result{Reply: &pb.SignOutDeviceResponse{DeviceIds: []string{"phone"}}}
 	}
-	l := w.open(wire.JSON)
-	l.connect("ann")
-	l.rpc("Devices.SignOut", `{"device_id":"phone"}`)
-	w.settle()
-	w.emit(caller(1, "ann", "phone").Ref(), "ann", &pb.DeviceSignedOut{DeviceId: "phone"})
-	expect(t, l.got(), `result {"device_ids":["phone"]}`, "close 4502")
+	fc := fx.open(wire.JSON)
+	fc.connect("ann")
+	fc.rpc("Devices.SignOut", `{"device_id":"phone"}`)
+	fx.settle()
+	fx.emit(caller(1, "ann", "phone").Ref(), "ann", &pb.DeviceSignedOut{DeviceId: "phone"})
+	expect(t, fc.got(), `result {"device_ids":["phone"]}`, "close 4502")
 }
 
 // A thief opens as many sessions as possible. That must not close the sessions of the
 // user's other devices.
 func TestManySessionsOfOneDeviceDoNotCloseOthers(t *testing.T) {
-	w := newWorld(t)
-	MaxSessions.Set(&w.policy, 4)
-	open := func(device string) *line {
-		l := w.open(wire.JSON)
-		l.on(device)
-		return l
+	fx := newFixture(t)
+	MaxSessions.Set(&fx.policy, 4)
+	open := func(device string) *fakeConn {
+		fc := fx.open(wire.JSON)
+		fc.on(device)
+		return fc
 	}
 	tablet := open("tablet")
-	var his []*line
+	var his []*fakeConn
 	for range 6 {
 		his = append(his, open("laptop"))
 	}
 	phone := open("phone")
 	expect(t, tablet.got())
 	expect(t, phone.got())
-	for i, l := range his {
+	for i, fc := range his {
 		if i < 4 {
-			expect(t, l.got(), "close 3504")
+			expect(t, fc.got(), "close 3504")
 		} else {
-			expect(t, l.got())
+			expect(t, fc.got())
 		}
 	}
 }
@@ -163,18 +163,18 @@ func TestManySessionsOfOneDeviceDoNotCloseOthers(t *testing.T) {
 // A thief sends requests all the time, and a user has one limit for all devices. The
 // requests with which the user signs the thief out must still be accepted.
 func TestAThiefCanAlwaysBeSignedOut(t *testing.T) {
-	w := newWorld(t)
-	ratelimit.RequestsPerMinute.Set(&w.policy, 60)
-	ratelimit.RequestBurst.Set(&w.policy, 3)
-	w.reply = func(c *entity.Call) entity.Result { return entity.Result{Reply: c.Method.NewReply()} }
-	laptop, phone := w.open(wire.JSON), w.open(wire.JSON)
+	fx := newFixture(t)
+	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)
+	ratelimit.RequestBurst.Set(&fx.policy, 3)
+	fx.reply = func(c *entity.Call) entity.Result { return entity.Result{Reply: c.Method.NewReply()} }
+	laptop, phone := fx.open(wire.JSON), fx.open(wire.JSON)
 	laptop.on("laptop")
 	phone.on("phone")
 	for range 10 {
 		laptop.rpc("Devices.List", "{}") // The thief's own device limit is used up too.
 		laptop.rpc("Messages.Send", `{"conversation_id":5}`)
 	}
-	w.settle()
+	fx.settle()
 	if got := laptop.got(); !slices.Contains(got, "error 111") {
 		t.Errorf("the thief received %q, want some refusals", got)
 	}
@@ -182,7 +182,7 @@ func TestAThiefCanAlwaysBeSignedOut(t *testing.T) {
 		"Devices.List": "result {}", "Devices.SignOut": "result {}", "Dialogs.List": "error 111", "Devices.Connect": "error 111", "": "error 111",
 	} {
 		phone.rpc(method, "{}")
-		w.settle()
+		fx.settle()
 		expect(t, phone.got(), want)
 	}
 }

@@ -17,7 +17,7 @@ import (
 // subscribe handles a subscribe command.
 func (s *Session) subscribe(id uint32, req *protocol.SubscribeRequest) {
 	if s.hub.people.method != nil && strings.HasPrefix(req.Channel, personChannel) {
-		s.follow(id, req)
+		s.subscribePerson(id, req)
 		return
 	}
 	ref, ticket, ok := s.beginWatch(id, req)
@@ -26,7 +26,7 @@ func (s *Session) subscribe(id uint32, req *protocol.SubscribeRequest) {
 	}
 	s.hub.backend.Positions(s.caller, s.gone, []entity.Ref{ref}, func(all []entity.Position) {
 		defer s.hub.flush()
-		defer s.caught()
+		defer s.recoverPanic()
 		s.watch(id, req, all[0], ticket)
 	})
 }
@@ -43,8 +43,8 @@ func (s *Session) beginWatch(id uint32, req *protocol.SubscribeRequest) (ref ent
 		return ref, 0, false
 	}
 	c := s.find(ref)
-	if i := s.quietAt(ref); i >= 0 {
-		c = s.wake(i)
+	if i := s.compactIndex(ref); i >= 0 {
+		c = s.expandChannel(i)
 	}
 	switch {
 	case c == nil:
@@ -92,11 +92,11 @@ func (s *Session) failWatch(id uint32) {
 // where it was disconnected. It also happens if a conversation has just become large, and
 // with SDKs that ignore channels which the server adds later. The caller holds mu.
 func (s *Session) requestAgain(c *channel) {
-	if c.stage == known {
+	if c.stage == stageKnown {
 		s.pushUnsubscribe(s.hub.Registry.Channel(s.ref(c), s.caller.User), unsubscribedMoved)
-		c.pos = unplaced
+		c.pos = noPosition
 	} // In other stages the event after pos has named the user, so pos is correct.
-	c.stage, c.used = requested, s.tickle()
+	c.stage, c.used = stageRequested, s.nextActivity()
 }
 
 // watch answers a subscribe command once the position is read.
@@ -107,7 +107,7 @@ func (s *Session) watch(id uint32, req *protocol.SubscribeRequest, p entity.Posi
 		return
 	}
 	c := s.find(p.Ref)
-	if c == nil || c.stage != requested || c.used != ticket {
+	if c == nil || c.stage != stageRequested || c.used != ticket {
 		s.failUnsubscribed(id)
 		return
 	}
@@ -116,7 +116,7 @@ func (s *Session) watch(id uint32, req *protocol.SubscribeRequest, p entity.Posi
 		s.fail(id, codeLimit, false, "this room is full; try again later")
 		return
 	}
-	result := s.place(p, req)
+	result := s.setPosition(p, req)
 	switch {
 	case result != nil:
 		s.hub.metrics.watched.Inc()

@@ -13,21 +13,21 @@ import (
 	"kith/actors/pb"
 )
 
-// A prompt backend answers at once, on the goroutine of the caller.
-type prompt struct {
-	*world
+// A syncBackend backend answers at once, on the goroutine of the caller.
+type syncBackend struct {
+	*fixture
 	published atomic.Uint64 // the stamp of the last event that was completely published
 
 	mu sync.Mutex // guards the logs
 }
 
-func (b *prompt) Published() uint64 { return b.published.Load() }
+func (b *syncBackend) Published() uint64 { return b.published.Load() }
 
-func (b *prompt) Submit(_ *entity.Call, done func(entity.Result)) {
+func (b *syncBackend) Submit(_ *entity.Call, done func(entity.Result)) {
 	done(entity.Result{Reply: &pb.ConnectDeviceResponse{}})
 }
 
-func (b *prompt) InitialPositions(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
+func (b *syncBackend) InitialPositions(viewer entity.Caller, _ func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	b.mu.Lock()
 	welcome := b.welcome(viewer, heard)
 	b.mu.Unlock()
@@ -35,7 +35,7 @@ func (b *prompt) InitialPositions(viewer entity.Caller, _ func() bool, heard map
 	done(welcome)
 }
 
-func (b *prompt) Positions(viewer entity.Caller, _ func() bool, refs []entity.Ref, done func([]entity.Position)) {
+func (b *syncBackend) Positions(viewer entity.Caller, _ func() bool, refs []entity.Ref, done func([]entity.Position)) {
 	all := make([]entity.Position, len(refs))
 	b.mu.Lock()
 	for i, ref := range refs {
@@ -46,7 +46,7 @@ func (b *prompt) Positions(viewer entity.Caller, _ func() bool, refs []entity.Re
 	done(all)
 }
 
-func (b *prompt) Replay(viewer entity.Caller, _ func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
+func (b *syncBackend) Replay(viewer entity.Caller, _ func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
 	b.mu.Lock()
 	page := b.replay(viewer, ref, after, limit)
 	b.mu.Unlock()
@@ -54,7 +54,7 @@ func (b *prompt) Replay(viewer entity.Caller, _ func() bool, ref entity.Ref, aft
 }
 
 // publish appends an event to a log, and publishes it to watchers or to everybody.
-func (b *prompt) publish(ref entity.Ref, large bool, users []uint64) {
+func (b *syncBackend) publish(ref entity.Ref, large bool, users []uint64) {
 	b.mu.Lock()
 	l := b.logs[ref]
 	e := event(ref, uint64(len(l.events)+1), &pb.MessageSent{})
@@ -77,29 +77,29 @@ func (b *prompt) publish(ref entity.Ref, large bool, users []uint64) {
 // order. That includes the last event, after which no other event would show a gap.
 func TestWatchingDuringPublication(t *testing.T) {
 	const clients, rounds = 6, 200
-	w := newWorld(t)
-	b := &prompt{world: w}
-	w.hub.Serve(b, w)
-	ref := w.conversation(5, 1)
+	fx := newFixture(t)
+	b := &syncBackend{fixture: fx}
+	fx.hub.Serve(b, fx)
+	ref := fx.conversation(5, 1)
 	var users []uint64
 	var all []*watcher
 	for i := range clients {
 		user := fmt.Sprint("user", i)
-		w.log(entity.User(1, user)).reach[user] = entity.FullScope.Intervals
-		w.log(ref).reach[user] = entity.FullScope.Intervals
+		fx.log(entity.User(1, user)).reach[user] = entity.FullScope.Intervals
+		fx.log(ref).reach[user] = entity.FullScope.Intervals
 		users = append(users, entity.UserNumber(1, user))
-		all = append(all, &watcher{follower: newFollower(t), user: user})
+		all = append(all, &watcher{modelClient: newModelClient(t), user: user})
 	}
 	for round := range uint64(rounds) {
-		shard := w.hub.holders.shard(ref)
+		shard := fx.hub.subscribers.shard(ref)
 		shard.mu.Lock()
 		delete(shard.of, ref)
 		shard.mu.Unlock()
 		published := make(chan struct{})
 		var playing sync.WaitGroup // A client that fails the test ends its own goroutine.
 		for i, f := range all {
-			c := &crowd{world: w, t: t, rnd: rand.New(rand.NewPCG(round, uint64(i)))}
-			playing.Go(func() { c.play(f, published) })
+			sim := &watchSimulation{fixture: fx, t: t, rnd: rand.New(rand.NewPCG(round, uint64(i)))}
+			playing.Go(func() { sim.play(f, published) })
 		}
 		for range 3 {
 			b.publish(ref, round%4 > 0, users)
@@ -110,7 +110,7 @@ func TestWatchingDuringPublication(t *testing.T) {
 			return
 		}
 		for _, f := range all {
-			if at, has := f.at["c:5"]; has && at != uint64(len(w.log(ref).events)) {
+			if at, has := f.at["c:5"]; has && at != uint64(len(fx.log(ref).events)) {
 				f.complain(fmt.Sprintf("after round %d it is at %d", round, at))
 			}
 		}
@@ -118,13 +118,13 @@ func TestWatchingDuringPublication(t *testing.T) {
 }
 
 // play makes a client watch and stop until everything is published.
-func (c *crowd) play(f *watcher, published <-chan struct{}) {
+func (sim *watchSimulation) play(f *watcher, published <-chan struct{}) {
 	for over := false; !over; {
-		if f.line == nil || c.rnd.IntN(10) == 0 {
-			c.reconnect(f)
+		if f.line == nil || sim.rnd.IntN(10) == 0 {
+			sim.reconnect(f)
 		}
-		c.watchOrNot(f, "c:5")
-		c.hearAll(f)
+		sim.watchOrNot(f, "c:5")
+		sim.hearAll(f)
 		select {
 		case <-published:
 			over = true
@@ -132,13 +132,13 @@ func (c *crowd) play(f *watcher, published <-chan struct{}) {
 		}
 	}
 	for range 3 { // A received frame may make it subscribe again.
-		c.hearAll(f)
+		sim.hearAll(f)
 	}
 }
 
 // hearAll passes all received frames to a client.
-func (c *crowd) hearAll(f *watcher) {
-	c.t.Helper()
+func (sim *watchSimulation) hearAll(f *watcher) {
+	sim.t.Helper()
 	f.line.session.Flush()
 	for _, line := range f.line.read() {
 		f.hear(line)

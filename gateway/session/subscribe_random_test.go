@@ -13,9 +13,9 @@ import (
 	"kith/gateway/wire"
 )
 
-// A crowd is many clients of a few users in conversations that grow and shrink.
-type crowd struct {
-	*world
+// A watchSimulation is many clients of a few users in conversations that grow and shrink.
+type watchSimulation struct {
+	*fixture
 	t     *testing.T
 	rnd   *rand.Rand
 	refs  []entity.Ref
@@ -26,9 +26,9 @@ type crowd struct {
 
 // A watcher is a follower that also watches, and its connection.
 type watcher struct {
-	*follower
+	*modelClient
 	user   string
-	line   *line
+	line   *fakeConn
 	resume bool // subscribe again to the watched channels once connected
 }
 
@@ -39,109 +39,109 @@ type watcher struct {
 func TestACrowd(t *testing.T) {
 	for seed := range uint64(30) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			c := newCrowd(t, seed)
+			sim := newWatchSimulation(t, seed)
 			for range 600 {
-				c.step()
+				sim.step()
 			}
-			c.finish()
+			sim.finish()
 		})
 	}
 }
 
-func newCrowd(t *testing.T, seed uint64) *crowd {
-	c := &crowd{world: newWorld(t), t: t, rnd: rand.New(rand.NewPCG(seed, 1)), users: []string{"ann", "bob", "cid", "dan"}}
-	OutQueueBytes.Set(&c.policy, 4<<10)
+func newWatchSimulation(t *testing.T, seed uint64) *watchSimulation {
+	sim := &watchSimulation{fixture: newFixture(t), t: t, rnd: rand.New(rand.NewPCG(seed, 1)), users: []string{"ann", "bob", "cid", "dan"}}
+	OutQueueBytes.Set(&sim.policy, 4<<10)
 	if seed%2 == 0 {
-		entity.MaxChannels.Set(&c.policy, 2) // There are four conversations.
+		entity.MaxChannels.Set(&sim.policy, 2) // There are four conversations.
 	}
 	for id := range uint64(4) {
-		ref := c.conversation(5+id, 1, c.users[:c.rnd.IntN(5)]...)
-		c.log(ref).large = c.rnd.IntN(4) > 0
-		c.refs = append(c.refs, ref)
+		ref := sim.conversation(5+id, 1, sim.users[:sim.rnd.IntN(5)]...)
+		sim.log(ref).large = sim.rnd.IntN(4) > 0
+		sim.refs = append(sim.refs, ref)
 	}
 	for i := range 8 {
-		f := &watcher{follower: newFollower(t), user: c.users[i%4]}
-		c.all = append(c.all, f)
-		c.reconnect(f)
+		f := &watcher{modelClient: newModelClient(t), user: sim.users[i%4]}
+		sim.all = append(sim.all, f)
+		sim.reconnect(f)
 	}
-	return c
+	return sim
 }
 
 // step does one random thing.
-func (c *crowd) step() {
-	c.t.Helper()
-	ref, f := c.refs[c.rnd.IntN(len(c.refs))], c.all[c.rnd.IntN(len(c.all))]
-	switch n := c.rnd.IntN(100); {
+func (sim *watchSimulation) step() {
+	sim.t.Helper()
+	ref, f := sim.refs[sim.rnd.IntN(len(sim.refs))], sim.all[sim.rnd.IntN(len(sim.all))]
+	switch n := sim.rnd.IntN(100); {
 	case n < 20:
-		c.talk(ref)
+		sim.talk(ref)
 	case n < 45:
-		for range 1 + c.rnd.IntN(8) {
-			c.answer()
+		for range 1 + sim.rnd.IntN(8) {
+			sim.answer()
 		}
 	case n < 60:
-		f.line.window = c.rnd.IntN(3000)
+		f.line.window = sim.rnd.IntN(3000)
 		f.line.session.Flush()
 	case n < 62:
-		c.log(ref).large = !c.log(ref).large
+		sim.log(ref).large = !sim.log(ref).large
 	case n < 68:
-		c.joinOrLeave(ref, c.users[c.rnd.IntN(len(c.users))])
+		sim.joinOrLeave(ref, sim.users[sim.rnd.IntN(len(sim.users))])
 	case n < 74:
-		if len(c.tells) > 0 {
-			c.tells[0]()
-			c.tells = c.tells[1:]
+		if len(sim.tells) > 0 {
+			sim.tells[0]()
+			sim.tells = sim.tells[1:]
 		}
 	case n < 88:
-		c.watchOrNot(f, c.hub.Registry.Channel(ref, ""))
+		sim.watchOrNot(f, sim.hub.Registry.Channel(ref, ""))
 	case n < 90:
-		c.full = !c.full && c.rnd.IntN(3) == 0
+		sim.full = !sim.full && sim.rnd.IntN(3) == 0
 	case n < 95:
-		c.pass(f)
+		sim.pass(f)
 	case n < 97 || f.line.session.state == closed:
-		c.reconnect(f)
+		sim.reconnect(f)
 	}
-	for _, f := range c.all {
-		c.listen(f)
+	for _, f := range sim.all {
+		sim.listen(f)
 	}
 }
 
 // talk publishes an event or a signal. In a large conversation it may also name somebody.
-func (c *crowd) talk(ref entity.Ref) {
-	l, user := c.log(ref), c.users[c.rnd.IntN(len(c.users))]
+func (sim *watchSimulation) talk(ref entity.Ref) {
+	l, user := sim.log(ref), sim.users[sim.rnd.IntN(len(sim.users))]
 	var marks []func(*entity.Event)
-	if l.large && c.rnd.IntN(3) == 0 && present(l.reach[user]) {
+	if l.large && sim.rnd.IntN(3) == 0 && present(l.reach[user]) {
 		marks = append(marks, naming(user))
 	}
-	text := &pb.Text{Text: strings.Repeat("x", c.rnd.IntN(600))}
-	c.emit(ref, "bob", &pb.MessageSent{Content: &pb.Content{Type: &pb.Content_Text{Text: text}}}, marks...)
-	if c.rnd.IntN(4) == 0 {
-		c.signalTo(ref)
+	text := &pb.Text{Text: strings.Repeat("x", sim.rnd.IntN(600))}
+	sim.emit(ref, "bob", &pb.MessageSent{Content: &pb.Content{Type: &pb.Content_Text{Text: text}}}, marks...)
+	if sim.rnd.IntN(4) == 0 {
+		sim.signalTo(ref)
 	}
 }
 
 // answer does one pending call of the backend.
-func (c *crowd) answer() {
-	if len(c.work) > 0 {
-		i := c.rnd.IntN(len(c.work))
-		next := c.work[i]
-		c.work = slices.Delete(c.work, i, i+1)
+func (sim *watchSimulation) answer() {
+	if len(sim.work) > 0 {
+		i := sim.rnd.IntN(len(sim.work))
+		next := sim.work[i]
+		sim.work = slices.Delete(sim.work, i, i+1)
 		next()
 	}
 }
 
 // joinOrLeave changes who is a member. The user's own log gets the event later.
-func (c *crowd) joinOrLeave(ref entity.Ref, user string) {
+func (sim *watchSimulation) joinOrLeave(ref entity.Ref, user string) {
 	own := entity.User(1, user)
-	if !present(c.log(ref).reach[user]) {
-		c.join(ref, user)
-		c.tells = append(c.tells, func() { c.emit(own, user, &pb.DialogJoined{ConversationId: ref.ID}) })
+	if !present(sim.log(ref).reach[user]) {
+		sim.join(ref, user)
+		sim.tells = append(sim.tells, func() { sim.emit(own, user, &pb.DialogJoined{ConversationId: ref.ID}) })
 		return
 	}
-	c.leave(ref, user)
-	c.tells = append(c.tells, func() { c.emit(own, user, &pb.DialogLeft{ConversationId: ref.ID}) })
+	sim.leave(ref, user)
+	sim.tells = append(sim.tells, func() { sim.emit(own, user, &pb.DialogLeft{ConversationId: ref.ID}) })
 }
 
 // watchOrNot subscribes to a channel, or unsubscribes from it.
-func (c *crowd) watchOrNot(f *watcher, name string) {
+func (sim *watchSimulation) watchOrNot(f *watcher, name string) {
 	if f.line.session.state != connected || slices.Contains(f.ended, name) {
 		return
 	}
@@ -170,9 +170,9 @@ func (f *watcher) watch(name string) {
 }
 
 // pass advances the time of a client.
-func (c *crowd) pass(f *watcher) {
-	c.now = c.now.Add(retryAfter)
-	f.line.session.Tick(c.now)
+func (sim *watchSimulation) pass(f *watcher) {
+	sim.now = sim.now.Add(retryAfter)
+	f.line.session.Tick(sim.now)
 	if f.line.session.pongBy != 0 {
 		f.line.session.Receive([]byte(`{}`))
 	}
@@ -180,8 +180,8 @@ func (c *crowd) pass(f *watcher) {
 
 // reconnect disconnects a client. It reconnects with its positions, and subscribes again
 // either along with its connect command or after the reply.
-func (c *crowd) reconnect(f *watcher) {
-	c.t.Helper()
+func (sim *watchSimulation) reconnect(f *watcher) {
+	sim.t.Helper()
 	if f.line != nil {
 		f.line.session.Closed()
 	}
@@ -192,10 +192,10 @@ func (c *crowd) reconnect(f *watcher) {
 	clear(f.watched)
 	clear(f.asked)
 	f.ended = nil
-	f.line = c.open(wire.JSON)
+	f.line = sim.open(wire.JSON)
 	f.line.send(f.line.connectCommand(f.user, f.known()...))
 	f.resume = true
-	if c.rnd.IntN(2) == 0 {
+	if sim.rnd.IntN(2) == 0 {
 		f.goOnWatching()
 	}
 }
@@ -211,14 +211,14 @@ func (f *watcher) goOnWatching() {
 }
 
 // listen passes the received frames to a client. None of them may be for another user.
-func (c *crowd) listen(f *watcher) {
-	c.t.Helper()
+func (sim *watchSimulation) listen(f *watcher) {
+	sim.t.Helper()
 	for _, line := range f.line.read() {
 		f.hear(line)
 		var id, seq uint64
 		var what string
 		if n, _ := fmt.Sscanf(line, "c:%d #%d %s", &id, &seq, &what); n == 3 && what != "Hole" {
-			reach := entity.ReadScope{Intervals: c.log(entity.Conversation(1, id)).reach[f.user]}
+			reach := entity.ReadScope{Intervals: sim.log(entity.Conversation(1, id)).reach[f.user]}
 			if !reach.Allows(seq) {
 				f.complain(f.user + " was not a member then: " + line)
 			}
@@ -231,73 +231,73 @@ func (c *crowd) listen(f *watcher) {
 
 // finish gives all clients the time that they need. Then it checks that no event is
 // missing, and that nothing is stored for disconnected clients.
-func (c *crowd) finish() {
-	c.t.Helper()
-	c.full = false
-	for _, tell := range c.tells {
+func (sim *watchSimulation) finish() {
+	sim.t.Helper()
+	sim.full = false
+	for _, tell := range sim.tells {
 		tell()
 	}
-	for _, f := range c.all {
+	for _, f := range sim.all {
 		f.line.window = -1
 		if f.line.session.state != connected {
-			c.settle()
-			c.reconnect(f)
+			sim.settle()
+			sim.reconnect(f)
 		}
 	}
-	c.rest()
-	for _, ref := range c.refs {
+	sim.rest()
+	for _, ref := range sim.refs {
 		for _, large := range []bool{false, true, false} {
-			c.log(ref).large = large
-			c.say(ref, "the end")
+			sim.log(ref).large = large
+			sim.say(ref, "the end")
 		}
 	}
-	c.rest()
-	for _, f := range c.all {
-		c.check(f)
+	sim.rest()
+	for _, f := range sim.all {
+		sim.check(f)
 		f.line.session.Closed()
 	}
-	for i := range c.hub.holders {
-		for ref, all := range c.hub.holders[i].of {
+	for i := range sim.hub.subscribers {
+		for ref, all := range sim.hub.subscribers[i].of {
 			if len(all) != 0 {
-				c.t.Errorf("%d ended sessions are in the index of %v", len(all), ref)
+				sim.t.Errorf("%d ended sessions are in the index of %v", len(all), ref)
 			}
 		}
 	}
 }
 
 // rest does all pending work.
-func (c *crowd) rest() {
-	c.t.Helper()
+func (sim *watchSimulation) rest() {
+	sim.t.Helper()
 	for quiet := 0; quiet < 3; quiet++ {
-		c.settle()
-		for _, f := range c.all {
-			c.pass(f)
+		sim.settle()
+		for _, f := range sim.all {
+			sim.pass(f)
 			f.line.session.Flush()
 			if len(f.line.in) > len(`{}`)+2 { // More than a ping.
 				quiet = 0
 			}
-			c.listen(f)
+			sim.listen(f)
 		}
 	}
 }
 
 // check compares the state of a client with the true state.
-func (c *crowd) check(f *watcher) {
-	c.t.Helper()
-	for _, ref := range c.refs {
-		name := c.hub.Registry.Channel(ref, "")
+func (sim *watchSimulation) check(f *watcher) {
+	sim.t.Helper()
+	for _, ref := range sim.refs {
+		name := sim.hub.Registry.Channel(ref, "")
 		at, has := f.at[name]
-		p := c.position(caller(1, f.user, "phone"), ref)
+		p := sim.position(caller(1, f.user, "phone"), ref)
 		switch member := p.Err == nil && !p.Ended; {
 		case has && !member:
 			f.complain(f.user + " has left, but still has the channel " + name)
 		case has && at != p.Head:
 			f.complain(fmt.Sprintf("in the end %s is at %d, but its log at %d", name, at, p.Head))
-		case !has && member && entity.MaxChannels.Of(&c.policy) >= len(c.refs):
+		case !has && member && entity.MaxChannels.Of(&sim.policy) >= len(sim.refs):
 			f.complain(f.user + " is a member, but does not have the channel " + name)
 		}
 		held := f.line.session.find(ref)
-		if f.line.session.quietAt(ref) >= 0 {
+		if f.line.session.compactIndex(ref) >= 0 {
 			held = &channel{pos: at}
 		}
 		if (held != nil) != has || has && (held.pos != at || held.watched != f.watched[name]) {

@@ -6,47 +6,47 @@ import (
 	"kith/actors/entity"
 )
 
-// holders is the index from conversations to the sessions that have their channel. It is
+// subscriberIndex is the index from conversations to the sessions that have their channel. It is
 // needed for events that go to watchers, and contains only conversations that had such an
 // event. When a conversation is added, all sessions are searched once. From then on, each
 // session reports when it adds or removes the channel. Nearly all conversations are small,
 // and they cost nothing.
-type holders [holderShards]holderShard
+type subscriberIndex [subscriberShards]subscriberShard
 
 const (
-	// holderShards is the number of locks of the index, as for the index of users.
-	holderShards = 64
-	// maxHolders bounds the conversations of a shard; 64 Ki in all. A conversation
+	// subscriberShards is the number of locks of the index, as for the index of users.
+	subscriberShards = 64
+	// maxIndexedChannels bounds the conversations of a shard; 64 Ki in all. A conversation
 	// without sessions takes about 100 bytes.
-	maxHolders = 1024
+	maxIndexedChannels = 1024
 )
 
-// A holderShard is a part of the index.
-type holderShard struct {
+// A subscriberShard is a part of the index.
+type subscriberShard struct {
 	mu sync.RWMutex // guards the fields below
 	of map[entity.Ref]map[*Session]struct{}
 }
 
-func (h *holders) shard(ref entity.Ref) *holderShard {
-	return &h[(ref.ID^uint64(ref.Tenant))%holderShards]
+func (x *subscriberIndex) shard(ref entity.Ref) *subscriberShard {
+	return &x[(ref.ID^uint64(ref.Tenant))%subscriberShards]
 }
 
-// hold records that a session has added a channel.
-func (h *holders) hold(ref entity.Ref, s *Session) {
-	h.change(ref, func(all map[*Session]struct{}) { all[s] = struct{}{} })
+// add records that a session has added a channel.
+func (x *subscriberIndex) add(ref entity.Ref, s *Session) {
+	x.change(ref, func(all map[*Session]struct{}) { all[s] = struct{}{} })
 }
 
-// release records that a session has removed a channel.
-func (h *holders) release(ref entity.Ref, s *Session) {
-	h.change(ref, func(all map[*Session]struct{}) { delete(all, s) })
+// remove records that a session has removed a channel.
+func (x *subscriberIndex) remove(ref entity.Ref, s *Session) {
+	x.change(ref, func(all map[*Session]struct{}) { delete(all, s) })
 }
 
 // change changes the sessions of a conversation, if it is in the index.
-func (h *holders) change(ref entity.Ref, how func(map[*Session]struct{})) {
-	if !h.has(ref) {
+func (x *subscriberIndex) change(ref entity.Ref, how func(map[*Session]struct{})) {
+	if !x.has(ref) {
 		return // The usual case. If it is added later, search finds this session.
 	}
-	shard := h.shard(ref)
+	shard := x.shard(ref)
 	shard.mu.Lock()
 	defer shard.mu.Unlock()
 	if all, known := shard.of[ref]; known {
@@ -56,26 +56,26 @@ func (h *holders) change(ref entity.Ref, how func(map[*Session]struct{})) {
 
 // has reports whether a conversation is in the index, because it had an event for
 // watchers.
-func (h *holders) has(ref entity.Ref) bool {
-	shard := h.shard(ref)
+func (x *subscriberIndex) has(ref entity.Ref) bool {
+	shard := x.shard(ref)
 	shard.mu.RLock()
 	defer shard.mu.RUnlock()
 	_, known := shard.of[ref]
 	return known
 }
 
-// known adds a conversation to the index, and reports whether it was there before.
-func (h *holders) known(ref entity.Ref) bool {
-	if h.has(ref) {
+// ensure adds a conversation to the index, and reports whether it was there before.
+func (x *subscriberIndex) ensure(ref entity.Ref) bool {
+	if x.has(ref) {
 		return true
 	}
-	shard := h.shard(ref)
+	shard := x.shard(ref)
 	shard.mu.Lock()
 	defer shard.mu.Unlock()
 	if shard.of == nil {
 		shard.of = map[entity.Ref]map[*Session]struct{}{}
 	}
-	if len(shard.of) >= maxHolders {
+	if len(shard.of) >= maxIndexedChannels {
 		for old := range shard.of { // Any entry can be removed, because its sessions can be searched for again.
 			delete(shard.of, old)
 			break
@@ -86,8 +86,8 @@ func (h *holders) known(ref entity.Ref) bool {
 }
 
 // appendAll appends the sessions that hold a channel.
-func (h *holders) appendAll(to []*Session, ref entity.Ref) []*Session {
-	shard := h.shard(ref)
+func (x *subscriberIndex) appendAll(to []*Session, ref entity.Ref) []*Session {
+	shard := x.shard(ref)
 	shard.mu.RLock()
 	defer shard.mu.RUnlock()
 	for s := range shard.of[ref] {
@@ -96,30 +96,30 @@ func (h *holders) appendAll(to []*Session, ref entity.Ref) []*Session {
 	return to
 }
 
-// watching returns the sessions that have a channel. Only the goroutine that publishes
+// subscribersOf returns the sessions that have a channel. Only the goroutine that publishes
 // calls it. That goroutine clears the slice afterwards.
-func (h *Hub) watching(ref entity.Ref) []*Session {
-	if !h.holders.known(ref) {
+func (h *Hub) subscribersOf(ref entity.Ref) []*Session {
+	if !h.subscribers.ensure(ref) {
 		// From now on, a session that adds the channel is added to the index by hold.
 		h.metrics.searches.Inc()
-		h.search(ref)
+		h.buildIndex(ref)
 	}
-	h.watchers = h.holders.appendAll(h.watchers[:0], ref)
+	h.watchers = h.subscribers.appendAll(h.watchers[:0], ref)
 	return h.watchers
 }
 
-// search adds all sessions that have a channel to the index. It takes about 0.5 µs for
+// buildIndex adds all sessions that have a channel to the index. It takes about 0.5 µs for
 // each session (BenchmarkSearch), once per conversation.
-func (h *Hub) search(ref entity.Ref) { h.each(func(s *Session) { s.declare(ref) }) }
+func (h *Hub) buildIndex(ref entity.Ref) { h.each(func(s *Session) { s.indexChannel(ref) }) }
 
-// declare adds the session to the index if it has the channel.
-func (s *Session) declare(ref entity.Ref) {
+// indexChannel adds the session to the index if it has the channel.
+func (s *Session) indexChannel(ref entity.Ref) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.caller.Tenant != ref.Tenant {
 		return
 	}
-	if s.find(ref) != nil || s.quietAt(ref) >= 0 {
-		s.hub.holders.hold(ref, s)
+	if s.find(ref) != nil || s.compactIndex(ref) >= 0 {
+		s.hub.subscribers.add(ref, s)
 	}
 }

@@ -25,10 +25,10 @@ func BenchmarkIdleConnection(b *testing.B) {
 		return append([]byte(request+"\r\n"), frame(wire.Text, fmt.Sprintf(`{"id":1,"connect":{"token":%q}}`, user))...)
 	}
 	for _, door := range []struct {
-		name   string
-		speech Speech
-		tls    *tls.Config
-		hello  func(user string) []byte
+		name      string
+		protocols Protocols
+		tls       *tls.Config
+		hello     func(user string) []byte
 	}{
 		{"websocket", WebSocket, nil, webSocket},
 		{"tcp", Stream, nil, func(user string) []byte { return encoded(connectAs(user)) }},
@@ -36,17 +36,17 @@ func BenchmarkIdleConnection(b *testing.B) {
 	} {
 		b.Run(door.name, func(b *testing.B) {
 			const connections, users = 4000, 100
-			w := newWorld(b, rawTCP, func(c *Config) { c.TLS = door.tls })
-			session.MaxSessions.Set(&w.policy, connections)
+			fx := newFixture(b, rawTCP, func(c *Config) { c.TLS = door.tls })
+			session.MaxSessions.Set(&fx.policy, connections)
 			for i := range users {
-				w.welcome(fmt.Sprint("user", i), "")
+				fx.welcome(fmt.Sprint("user", i), "")
 			}
 			heap, resident := memory(b)
 			for i := range connections {
 				// Without package net, whose connections would need as much memory.
-				idle(b, w.server.Addr(door.speech).(*net.TCPAddr), door.tls != nil, door.hello(fmt.Sprint("user", i%users)))
+				idle(b, fx.server.Addr(door.protocols).(*net.TCPAddr), door.tls != nil, door.hello(fmt.Sprint("user", i%users)))
 			}
-			if n := w.count("sessions_connected_total"); n != connections+users {
+			if n := fx.count("sessions_connected_total"); n != connections+users {
 				b.Fatalf("%v are connected, want %d", n, connections+users)
 			}
 			heapThen, residentThen := memory(b)
@@ -129,20 +129,20 @@ func idle(b *testing.B, addr *net.TCPAddr, secure bool, hello []byte) {
 // to the last socket.
 func BenchmarkFanOut(b *testing.B) {
 	const members = 200
-	w := newWorld(b)
+	fx := newFixture(b)
 	ref := entity.Conversation(1, 5)
 	var names []string
 	for i := range members {
 		names = append(names, fmt.Sprint("user", i))
 	}
-	w.log(ref, names...)
-	var all []*raw
+	fx.log(ref, names...)
+	var all []*rawClient
 	for _, name := range names {
-		all = append(all, w.welcome(name, `,"subs":{"c:5":{"recover":true,"epoch":"e1","offset":0}}`))
+		all = append(all, fx.welcome(name, `,"subs":{"c:5":{"recover":true,"epoch":"e1","offset":0}}`))
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		w.say(ref, "See you at eight, in front of the station?")
+		fx.say(ref, "See you at eight, in front of the station?")
 		for _, r := range all {
 			r.frame()
 		}

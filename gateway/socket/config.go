@@ -75,7 +75,7 @@ type Config struct {
 	Metrics prometheus.Registerer
 
 	addressOf func(netip.Addr) netip.Prefix // the address or network to which MaxPerAddress applies; replaced in tests
-	here      func(netip.Addr) bool         // whether an address is on this machine; replaced in tests
+	isLocal   func(netip.Addr) bool         // whether an address is on this machine; replaced in tests
 }
 
 const (
@@ -104,8 +104,8 @@ func (c Config) withDefaults() (Config, error) {
 	if c.addressOf == nil {
 		c.addressOf = addressOf
 	}
-	if c.here == nil {
-		c.here = netip.Addr.IsLoopback
+	if c.isLocal == nil {
+		c.isLocal = netip.Addr.IsLoopback
 	}
 	c.Loops = cmp.Or(c.Loops, runtime.GOMAXPROCS(0))
 	c.HandshakeTimeout = cmp.Or(c.HandshakeTimeout, defaultHandshakeTimeout)

@@ -24,53 +24,53 @@ const closeGrace = time.Second
 type phase uint8
 
 const (
-	arriving    phase = iota // a trusted proxy may first send a PROXY protocol header
-	securing                 // the TLS handshake is in progress
-	handshaking              // the first HTTP request has not arrived yet
-	talking                  // there is a session
-	closing                  // our last frame is written; the client has closeGrace to answer it or hang up
-	cut                      // the client broke the protocol; it has closeGrace to read our error, and what it sends is ignored
-	dead
+	phaseProxyHeader phase = iota // a trusted proxy may first send a PROXY protocol header
+	phaseTLS                      // the TLS handshake is in progress
+	phaseUpgrade                  // the first HTTP request has not arrived yet
+	phaseOpen                     // there is a session
+	phaseClosing                  // our last frame is written; the client has closeGrace to answer it or hang up
+	phaseAborted                  // the client broke the protocol; it has closeGrace to read our error, and what it sends is ignored
+	phaseClosed
 )
 
 // A conn is one connection. Only Dirty may be called outside of its loop.
 type conn struct {
 	gnet            gnet.Conn
 	loop            *loop
-	session         *session.Session         // nil: the handshake is not complete
-	tls             *secure                  // nil: no TLS, or its handshake has not begun
-	unauthenticated *ratelimit.Member[*conn] // nil: the client has sent a valid token
+	session         *session.Session        // nil: the handshake is not complete
+	tls             *tlsState               // nil: no TLS, or its handshake has not begun
+	unauthenticated *ratelimit.Entry[*conn] // nil: the client has sent a valid token
 	frames          wire.Decoder
 	address         netip.Prefix // the address or network for MaxPerAddress
 	accepted        int64        // when, in Unix milliseconds
 	closeBy         int64        // in Unix milliseconds; 0: never
 	pinged          int64        // the time until which its pings have used up the allowance, in Unix milliseconds; see ping
 	index           int          // in loop.conns
-	left            int32        // received bytes of an incomplete message
-	held            int32        // bytes of it that are counted in Server.unauthenticatedBytes
+	partialBytes    int32        // received bytes of an incomplete message
+	countedBytes    int32        // bytes of it that are counted in Server.unauthenticatedBytes
 	protocol        wire.Protocol
 	phase           phase
 	stalled         bool   // in loop.stalled
 	proxied         bool   // the peer is a trusted proxy
-	exposed         bool   // others could read its data, so it must not send a token
-	finished        bool   // we have closed our side of the stream
+	insecure        bool   // others could read its data, so it must not send a token
+	writeClosed     bool   // we have closed our side of the stream
 	pong            []byte // the answer to the last ping among the data being read
 }
 
-// traffic handles received data.
-func (c *conn) traffic() gnet.Action {
-	defer c.caught()
+// onTraffic handles received data.
+func (c *conn) onTraffic() gnet.Action {
+	defer c.recoverPanic()
 	open := false
-	if c.tls != nil && c.phase != securing {
+	if c.tls != nil && c.phase != phaseTLS {
 		open = c.decrypt()
 	} else {
 		open = c.read()
 	}
-	if !open || c.phase == dead {
+	if !open || c.phase == phaseClosed {
 		return gnet.Close
 	}
-	c.answer()
-	if c.phase == dead {
+	c.flushReplies()
+	if c.phase == phaseClosed {
 		return gnet.Close
 	}
 	return gnet.None
@@ -84,29 +84,29 @@ func (c *conn) read() bool {
 	if err != nil || len(b) == 0 {
 		return true
 	}
-	c.loop.server.metrics.bytesIn.Add(float64(len(b) - int(c.left)))
-	n, open := c.take(b)
-	if !open || c.phase == dead {
+	c.loop.server.metrics.bytesIn.Add(float64(len(b) - int(c.partialBytes)))
+	n, open := c.consume(b)
+	if !open || c.phase == phaseClosed {
 		return false
 	}
-	c.keep(len(b) - n)
+	c.trackBuffered(len(b) - n)
 	if n > 0 { // For gnet, 0 means all.
 		_, _ = c.gnet.Discard(n) // It cannot fail: there are n bytes.
 	}
 	return true
 }
 
-// take handles the complete messages at the beginning of b. It returns their size, and
+// consume handles the complete messages at the beginning of b. It returns their size, and
 // false if the connection is closed or was passed to the HTTP server.
-func (c *conn) take(b []byte) (n int, open bool) {
-	for open = true; open && c.phase != dead; {
+func (c *conn) consume(b []byte) (n int, open bool) {
+	for open = true; open && c.phase != phaseClosed; {
 		size, phase := 0, c.phase
 		switch phase {
-		case arriving:
-			size, open = c.arrive(b[n:])
-		case securing:
-			size, open = c.secure(b[n:])
-		case handshaking:
+		case phaseProxyHeader:
+			size, open = c.readProxyHeader(b[n:])
+		case phaseTLS:
+			size, open = c.feedHandshake(b[n:])
+		case phaseUpgrade:
 			size, open = c.upgrade(b[n:])
 		default:
 			size, open = c.receive(b[n:])
@@ -118,9 +118,9 @@ func (c *conn) take(b []byte) (n int, open bool) {
 	return n, open
 }
 
-// answer writes all answers to the received data at once.
-func (c *conn) answer() {
-	if len(c.pong) > 0 && c.phase == talking && c.gnet.OutboundBuffered() == 0 { // A client that does not read gets no pongs.
+// flushReplies writes all answers to the received data at once.
+func (c *conn) flushReplies() {
+	if len(c.pong) > 0 && c.phase == phaseOpen && c.gnet.OutboundBuffered() == 0 { // A client that does not read gets no pongs.
 		c.send(c.pong)
 	}
 	c.pong = nil
@@ -131,7 +131,7 @@ func (c *conn) answer() {
 // the connection is dead.
 func (c *conn) send(b []byte) {
 	switch {
-	case c.phase == dead:
+	case c.phase == phaseClosed:
 	case c.tls != nil:
 		_, _ = c.tls.Write(b)
 	default:
@@ -139,10 +139,10 @@ func (c *conn) send(b []byte) {
 	}
 }
 
-// arrive handles the PROXY protocol header of a trusted proxy, if there is one and it is
+// readProxyHeader handles the PROXY protocol header of a trusted proxy, if there is one and it is
 // complete. It returns the size of the header.
-func (c *conn) arrive(b []byte) (n int, open bool) {
-	client, n, err := wire.ParsePreamble(b)
+func (c *conn) readProxyHeader(b []byte) (n int, open bool) {
+	client, n, err := wire.ParseProxyHeader(b)
 	switch {
 	case err != nil:
 		c.loop.server.cfg.Log.Warn("a trusted proxy sent an invalid PROXY protocol header", "error", err)
@@ -152,48 +152,48 @@ func (c *conn) arrive(b []byte) (n int, open bool) {
 	case client.IsValid() && !c.setClient(client):
 		return n, false
 	}
-	c.begin()
+	c.startProtocol()
 	return n, true
 }
 
-// begin starts the protocol of the listener that accepted the connection.
-func (c *conn) begin() {
+// startProtocol starts the protocol of the listener that accepted the connection.
+func (c *conn) startProtocol() {
 	s := c.loop.server
 	switch {
 	case s.cfg.TLS != nil && c.tls == nil:
-		c.phase = securing
-	case s.speech[spotOf(c.gnet.LocalAddr())] != Stream:
-		c.phase = handshaking
+		c.phase = phaseTLS
+	case s.protocols[listenerKey(c.gnet.LocalAddr())] != Stream:
+		c.phase = phaseUpgrade
 	default: // Raw TCP has no handshake.
-		c.talk(wire.Stream)
-		if c.exposed {
-			c.session.Disconnect(session.Exposed)
+		c.openSession(wire.Stream)
+		if c.insecure {
+			c.session.Disconnect(session.Unencrypted)
 		}
 	}
 }
 
-// exposed refuses a client that would have to send its token unencrypted over a network.
-var exposed = &wire.UpgradeError{Status: wire.StatusForbidden, Msg: session.Exposed.Reason}
+// errInsecure refuses a client that would have to send its token unencrypted over a network.
+var errInsecure = &wire.UpgradeError{Status: wire.StatusForbidden, Msg: session.Unencrypted.Reason}
 
 // upgrade handles the HTTP request that opens a WebSocket, once it is complete. It
 // returns the size of the request.
 func (c *conn) upgrade(b []byte) (n int, open bool) {
 	s := c.loop.server
-	speech := s.speech[spotOf(c.gnet.LocalAddr())]
+	protocols := s.protocols[listenerKey(c.gnet.LocalAddr())]
 	switch {
 	case len(b) == 0:
 		return 0, true
-	case c.exposed:
-		return len(b), c.refuse(exposed)
-	case speech == HTTP:
-		return len(b), c.handOver(speech, b)
+	case c.insecure:
+		return len(b), c.refuse(errInsecure)
+	case protocols == HTTP:
+		return len(b), c.handOffHTTP(protocols, b)
 	}
 	u, n, err := wire.ParseUpgrade(b)
 	switch {
 	case err == nil && n == 0:
 		return 0, true
-	case err != nil && speech&HTTP != 0 && !wire.AsksForUpgrade(b):
-		return len(b), c.handOver(speech, b)
+	case err != nil && protocols&HTTP != 0 && !wire.IsUpgrade(b):
+		return len(b), c.handOffHTTP(protocols, b)
 	case err == nil:
 		err = s.cfg.admit(&u)
 	}
@@ -206,14 +206,14 @@ func (c *conn) upgrade(b []byte) (n int, open bool) {
 			return len(b), c.refuse(&wire.UpgradeError{Status: wire.StatusTooMany, Msg: "there are too many connections from this address"})
 		}
 	}
-	c.talk(u.Protocol)
+	c.openSession(u.Protocol)
 	c.send(u.AppendResponse(nil))
-	return n, c.phase != dead
+	return n, c.phase != phaseClosed
 }
 
-// talk opens the session.
-func (c *conn) talk(p wire.Protocol) {
-	c.phase, c.closeBy, c.protocol = talking, 0, p
+// openSession opens the session.
+func (c *conn) openSession(p wire.Protocol) {
+	c.phase, c.closeBy, c.protocol = phaseOpen, 0, p
 	// HTTP connections keep the kernel's buffer, which adapts to the client's network.
 	if err := c.gnet.SetWriteBuffer(c.loop.server.cfg.SendBufferBytes); err != nil {
 		c.loop.server.cfg.Log.Warn("the send buffer of a socket cannot be limited", "error", err)
@@ -228,13 +228,13 @@ func (c *conn) refuse(err error) (open bool) {
 		return false
 	}
 	c.loop.server.metrics.refused.WithLabelValues(strconv.Itoa(refusal.Status)).Inc()
-	c.cut()
+	c.abort()
 	c.send(wire.AppendRefusal(nil, refusal.Status, refusal.Msg))
-	if c.phase == dead {
+	if c.phase == phaseClosed {
 		return false
 	}
 	if c.gnet.OutboundBuffered() == 0 { // Otherwise tick closes it after closeGrace.
-		c.endStream()
+		c.closeWrite()
 	}
 	return true
 }
@@ -256,20 +256,20 @@ func (c *Config) admit(u *wire.Upgrade) error {
 // receive handles one message at the beginning of b. It returns the size of the message,
 // or 0 if it is incomplete.
 func (c *conn) receive(b []byte) (n int, open bool) {
-	if c.phase == cut {
+	if c.phase == phaseAborted {
 		return len(b), true
 	}
 	limit, most := c.maxMessage()
 	m, n, err := c.next(b, limit, most)
-	switch large, is := err.(*wire.Oversize); {
+	switch large, is := err.(*wire.OversizeError); {
 	case is:
-		if c.phase == talking {
+		if c.phase == phaseOpen {
 			c.session.Refuse(large)
 		}
 		return n, true
 	case err != nil:
 		c.failProtocol(err, limit)
-		c.cut()
+		c.abort()
 		return len(b), true
 	case m.Op == wire.Continuation:
 		return n, true
@@ -292,12 +292,12 @@ func (c *conn) next(b []byte, limit, most int) (m wire.Message, n int, err error
 func (c *conn) message(m wire.Message) bool {
 	switch {
 	case m.Op == wire.Close:
-		if c.phase == talking {
-			code, _ := m.Closing()
+		if c.phase == phaseOpen {
+			code, _ := m.CloseStatus()
 			c.send(wire.AppendClose(nil, code, ""))
 		}
 		return false
-	case c.phase != talking:
+	case c.phase != phaseOpen:
 	case m.Op == wire.Ping || m.Op == wire.Pong:
 		c.ping(m)
 	case m.Op != c.protocol.Opcode():
@@ -314,8 +314,8 @@ func (c *conn) message(m wire.Message) bool {
 // A client may send ten pings per second on average, and 100 at once. SDKs send one every
 // 25 seconds.
 const (
-	pingEvery    = 100 * time.Millisecond
-	pingPatience = 10 * time.Second // allows 100 pings at once
+	pingInterval    = 100 * time.Millisecond
+	pingBurstWindow = 10 * time.Second // allows 100 pings at once
 )
 
 // ping prepares the answer to a ping. Of several pings that arrive together, only the
@@ -323,9 +323,9 @@ const (
 // disconnected. Pongs count, too, because nothing else limits them.
 func (c *conn) ping(m wire.Message) {
 	now := c.loop.server.cfg.Now().UnixMilli()
-	c.pinged = max(c.pinged, now) + pingEvery.Milliseconds()
-	if c.pinged > now+pingPatience.Milliseconds() {
-		c.session.Disconnect(session.Pinging)
+	c.pinged = max(c.pinged, now) + pingInterval.Milliseconds()
+	if c.pinged > now+pingBurstWindow.Milliseconds() {
+		c.session.Disconnect(session.TooManyPings)
 		return
 	}
 	if m.Op == wire.Ping {
@@ -333,9 +333,9 @@ func (c *conn) ping(m wire.Message) {
 	}
 }
 
-// cut ignores whatever the client sends from now on, and gives it time to read the error.
-func (c *conn) cut() {
-	c.phase = cut
+// abort ignores whatever the client sends from now on, and gives it time to read the error.
+func (c *conn) abort() {
+	c.phase = phaseAborted
 	c.closeBy = c.loop.server.cfg.Now().Add(closeGrace).UnixMilli()
 }
 
@@ -351,7 +351,7 @@ func (c *conn) Write(b []byte) (unsent int) {
 		m.writes.Inc()
 		c.send(b)
 	}
-	if c.phase == dead {
+	if c.phase == phaseClosed {
 		return 0
 	}
 	unsent = c.gnet.OutboundBuffered()
@@ -364,16 +364,16 @@ func (c *conn) Write(b []byte) (unsent int) {
 // flush writes what the session has queued, and closes the connection if the session is
 // over.
 func (c *conn) flush() {
-	defer c.caught()
+	defer c.recoverPanic()
 	switch {
-	case c.phase == securing:
-		c.shaken()
+	case c.phase == phaseTLS:
+		c.advanceHandshake()
 		return
-	case c.session == nil, c.phase == dead:
+	case c.session == nil, c.phase == phaseClosed:
 		return
 	}
 	over := c.session.Flush()
-	if c.phase == dead {
+	if c.phase == phaseClosed {
 		return
 	}
 	full := c.gnet.OutboundBuffered() > 0
@@ -389,19 +389,19 @@ func (c *conn) flush() {
 
 // finish gives the client time to read the last frame, which was just sent.
 func (c *conn) finish() {
-	if c.phase == talking {
-		c.phase = closing
+	if c.phase == phaseOpen {
+		c.phase = phaseClosing
 		c.closeBy = c.loop.server.cfg.Now().Add(closeGrace).UnixMilli()
 	}
-	if c.protocol == wire.Stream || c.phase == cut { // It cannot answer with a close frame that we could read.
-		c.endStream()
+	if c.protocol == wire.Stream || c.phase == phaseAborted { // It cannot answer with a close frame that we could read.
+		c.closeWrite()
 	}
 }
 
-// endStream closes our side of the stream. The client then reads the end and hangs up.
-func (c *conn) endStream() {
-	if !c.finished {
-		c.finished = true
+// closeWrite closes our side of the stream. The client then reads the end and hangs up.
+func (c *conn) closeWrite() {
+	if !c.writeClosed {
+		c.writeClosed = true
 		if c.tls != nil {
 			_ = c.tls.CloseWrite() // As below.
 		}
@@ -409,9 +409,9 @@ func (c *conn) endStream() {
 	}
 }
 
-// leave disconnects the client with a reason.
-func (c *conn) leave(d *session.Disconnect) {
-	defer c.caught()
+// disconnect disconnects the client with a reason.
+func (c *conn) disconnect(d *session.Disconnect) {
+	defer c.recoverPanic()
 	if c.session == nil {
 		c.close()
 		return
@@ -421,24 +421,24 @@ func (c *conn) leave(d *session.Disconnect) {
 
 // tick checks the deadlines.
 func (c *conn) tick(now time.Time) {
-	defer c.caught()
+	defer c.recoverPanic()
 	switch {
 	case c.closeBy != 0 && now.UnixMilli() >= c.closeBy:
-		if c.phase <= handshaking {
+		if c.phase <= phaseUpgrade {
 			c.loop.server.metrics.timedOut.Inc()
 		}
 		c.close()
-	case c.phase == talking:
+	case c.phase == phaseOpen:
 		c.session.Tick(now)
 	}
 }
 
-// caught is deferred. It recovers from a panic and closes only this connection. Otherwise
+// recoverPanic is deferred. It recovers from a panic and closes only this connection. Otherwise
 // the panic would end the process and every connection.
-func (c *conn) caught() {
+func (c *conn) recoverPanic() {
 	if r := recover(); r != nil {
-		c.loop.server.panicked(r)
-		if c.phase != dead {
+		c.loop.server.logPanic(r)
+		if c.phase != phaseClosed {
 			c.close()
 		}
 	}

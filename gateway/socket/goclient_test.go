@@ -14,24 +14,24 @@ import (
 	"kith/gateway/session"
 )
 
-// An own is Kith's own client with the events that it has received.
-type own struct {
+// An goClient is Kith's own client with the events that it has received.
+type goClient struct {
 	*client.Client
 	heard chan string // "c:5 #3 hello", "signal 99 of c:5", "gap c:5", "over 3001", in order
 }
 
-// doors are its two ways to connect.
-var doors = map[string]func(*world) string{
-	"WebSocket": func(w *world) string { return w.url() },
-	"raw TCP":   func(w *world) string { return w.tcp() },
+// transports are its two ways to connect.
+var transports = map[string]func(*fixture) string{
+	"WebSocket": func(fx *fixture) string { return fx.url() },
+	"raw TCP":   func(fx *fixture) string { return fx.tcp() },
 }
 
-func (w *world) tcp() string { return "tcp://" + w.server.Addr(Stream).String() }
+func (fx *fixture) tcp() string { return "tcp://" + fx.server.Addr(Stream).String() }
 
-func (w *world) own(t testing.TB, url, user string, known map[string]client.Position) *own {
+func (fx *fixture) goClient(t testing.TB, url, user string, known map[string]client.Position) *goClient {
 	t.Helper()
-	o := &own{heard: make(chan string, 1<<12)}
-	c, err := client.Dial(patient(t), client.Config{
+	o := &goClient{heard: make(chan string, 1<<12)}
+	c, err := client.Dial(testContext(t), client.Config{
 		URL: url, Token: user, App: `a "test"`, Known: known,
 		Event: func(channel string, e *pb.Event) {
 			body := &pb.MessageSent{}
@@ -52,7 +52,7 @@ func (w *world) own(t testing.TB, url, user string, known map[string]client.Posi
 	return o
 }
 
-func (o *own) hears(t testing.TB, want ...string) {
+func (o *goClient) expectEvents(t testing.TB, want ...string) {
 	t.Helper()
 	for _, w := range want {
 		select {
@@ -60,56 +60,56 @@ func (o *own) hears(t testing.TB, want ...string) {
 			if got != w {
 				t.Fatalf("received %q, want %q", got, w)
 			}
-		case <-time.After(patience):
+		case <-time.After(testTimeout):
 			t.Fatalf("%q was never received", w)
 		}
 	}
 }
 
-func patient(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+func testContext(t testing.TB) context.Context {
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
 
 func TestOurClientWorksTheSameOverWebSocketAndTCP(t *testing.T) {
-	for name, url := range doors {
+	for name, url := range transports {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, rawTCP)
+			fx := newFixture(t, rawTCP)
 			ref := entity.Conversation(1, 5)
-			w.log(ref, "ann", "bob")
-			ann, bob := w.own(t, url(w), "ann", nil), w.own(t, url(w), "bob", nil)
+			fx.log(ref, "ann", "bob")
+			ann, bob := fx.goClient(t, url(fx), "ann", nil), fx.goClient(t, url(fx), "bob", nil)
 			send := &pb.SendRequest{ConversationId: 5, RequestId: "r1", Content: textMessage("one").Content}
 			reply := &pb.SendResponse{}
-			if err := ann.Call(patient(t), "Messages.Send", send, reply); err != nil || reply.Seq != 1 {
+			if err := ann.Call(testContext(t), "Messages.Send", send, reply); err != nil || reply.Seq != 1 {
 				t.Fatalf("the reply is %v, %v", reply, err)
 			}
-			got, err := bob.CallJSON(patient(t), "Messages.Send", []byte(`{"conversation_id":5,"content":{"text":{"text":"two"}}}`))
+			got, err := bob.CallJSON(testContext(t), "Messages.Send", []byte(`{"conversation_id":5,"content":{"text":{"text":"two"}}}`))
 			if err != nil || string(got) != `{"seq":2,"at":1}` {
 				t.Fatalf("the reply in JSON is %s, %v", got, err)
 			}
-			for _, o := range []*own{ann, bob} {
-				o.hears(t, "c:5 #1 one", "c:5 #2 two")
+			for _, o := range []*goClient{ann, bob} {
+				o.expectEvents(t, "c:5 #1 one", "c:5 #2 two")
 			}
-			w.turns <- func() {
-				e := &entity.Event{Ref: ref, Type: &entity.EventType{Number: 99, Name: "Typing"}, Body: &pb.MessageRevoked{}, Audience: &entity.Audience{Users: w.logs[ref].members}}
-				w.hub.Published(e)
-				w.hub.Released()
+			fx.turns <- func() {
+				e := &entity.Event{Ref: ref, Type: &entity.EventType{Number: 99, Name: "Typing"}, Body: &pb.MessageRevoked{}, Audience: &entity.Audience{Users: fx.logs[ref].members}}
+				fx.hub.Published(e)
+				fx.hub.Released()
 			}
-			bob.hears(t, "signal 99 of c:5")
+			bob.expectEvents(t, "signal 99 of c:5")
 			var refusal *client.Error
-			if err := ann.Call(patient(t), "Messages.History", &pb.HistoryRequest{ConversationId: 5}, &pb.HistoryResponse{}); !errors.As(err, &refusal) || refusal.Code != 103 || refusal.Msg != "you may not" {
+			if err := ann.Call(testContext(t), "Messages.History", &pb.HistoryRequest{ConversationId: 5}, &pb.HistoryResponse{}); !errors.As(err, &refusal) || refusal.Code != 103 || refusal.Msg != "you may not" {
 				t.Errorf("a denied call gave %v", err)
 			}
-			if err := ann.Call(patient(t), "No.Such", &pb.HistoryRequest{}, &pb.HistoryResponse{}); !errors.As(err, &refusal) || refusal.Code != 104 {
+			if err := ann.Call(testContext(t), "No.Such", &pb.HistoryRequest{}, &pb.HistoryResponse{}); !errors.As(err, &refusal) || refusal.Code != 104 {
 				t.Errorf("an unknown method gave %v", err)
 			}
 			for method, request := range map[string]string{"No.Such": `{}`, "Messages": `{}`, "MessageSent": `{}`, "Messages.Send": `{"x":1}`} {
-				if _, err := ann.CallJSON(patient(t), method, []byte(request)); !errors.As(err, &refusal) {
+				if _, err := ann.CallJSON(testContext(t), method, []byte(request)); !errors.As(err, &refusal) {
 					t.Errorf("%s %s gave %v", method, request, err)
 				}
 			}
-			if err := ann.Subscribe(patient(t), "no such channel"); !errors.As(err, &refusal) {
+			if err := ann.Subscribe(testContext(t), "no such channel"); !errors.As(err, &refusal) {
 				t.Errorf("subscribing to a channel that does not exist gave %v", err)
 			}
 			over, cancel := context.WithCancel(context.Background())
@@ -122,82 +122,82 @@ func TestOurClientWorksTheSameOverWebSocketAndTCP(t *testing.T) {
 }
 
 func TestOurClientIsRefusedWithAReason(t *testing.T) {
-	w := newWorld(t, rawTCP)
-	for name, url := range doors {
-		if _, err := client.Dial(patient(t), client.Config{URL: url(w)}); err == nil || err.Error() != "the server refused the connection: there is no token (code 101)" {
+	fx := newFixture(t, rawTCP)
+	for name, url := range transports {
+		if _, err := client.Dial(testContext(t), client.Config{URL: url(fx)}); err == nil || err.Error() != "the server refused the connection: there is no token (code 101)" {
 			t.Errorf("over %s a connection without a token gave %v", name, err)
 		}
 	}
-	for _, url := range []string{"", "127.0.0.1:8003", "tcp://127.0.0.1", w.tcp() + "/path", "http://127.0.0.1:1", "ws://"} {
-		if _, err := client.Dial(patient(t), client.Config{URL: url}); err == nil {
+	for _, url := range []string{"", "127.0.0.1:8003", "tcp://127.0.0.1", fx.tcp() + "/path", "http://127.0.0.1:1", "ws://"} {
+		if _, err := client.Dial(testContext(t), client.Config{URL: url}); err == nil {
 			t.Errorf("%q is an address", url)
 		}
 	}
-	if _, err := client.Dial(patient(t), client.Config{URL: w.url(), Known: map[string]client.Position{}}); err == nil {
+	if _, err := client.Dial(testContext(t), client.Config{URL: fx.url(), Known: map[string]client.Position{}}); err == nil {
 		t.Error("positions are taken for a WebSocket, which cannot use them")
 	}
 }
 
 func TestOurClientRecoversOverRawTCP(t *testing.T) {
-	w := newWorld(t, rawTCP)
+	fx := newFixture(t, rawTCP)
 	refs := []entity.Ref{entity.Conversation(1, 5), entity.Conversation(1, 6)}
 	for _, ref := range refs {
-		w.log(ref, "ann")
+		fx.log(ref, "ann")
 	}
-	first := w.own(t, w.tcp(), "ann", nil)
-	w.say(refs[0], "one")
-	w.say(refs[1], "two")
-	first.hears(t, "c:5 #1 one", "c:6 #1 two")
-	until(t, "the last position", func() bool { return first.Positions()["c:6"].Seq > 0 }) // It moves after the event was heard.
+	first := fx.goClient(t, fx.tcp(), "ann", nil)
+	fx.say(refs[0], "one")
+	fx.say(refs[1], "two")
+	first.expectEvents(t, "c:5 #1 one", "c:6 #1 two")
+	waitFor(t, "the last position", func() bool { return first.Positions()["c:6"].Seq > 0 }) // It moves after the event was heard.
 	known := first.Positions()
 	want := map[string]client.Position{"u:ann": {Epoch: "e1", Seq: 1}, "c:5": {Epoch: "e1", Seq: 1}, "c:6": {Epoch: "e1", Seq: 1}}
 	if !maps.Equal(known, want) {
 		t.Errorf("the positions are %v, want %v", known, want)
 	}
 	first.Close()
-	first.hears(t, "over 0")
-	until(t, "the end of the first", func() bool { return w.server.Connections() == 0 })
+	first.expectEvents(t, "over 0")
+	waitFor(t, "the end of the first", func() bool { return fx.server.Connections() == 0 })
 	for i := range 100 {
-		w.say(refs[0], fmt.Sprint("missed ", i))
+		fx.say(refs[0], fmt.Sprint("missed ", i))
 	}
 	known["c:6"] = client.Position{Epoch: "of another store", Seq: 1}
-	second := w.own(t, w.tcp(), "ann", known)
-	second.hears(t, "gap c:6")
+	second := fx.goClient(t, fx.tcp(), "ann", known)
+	second.expectEvents(t, "gap c:6")
 	for i := range 100 {
-		second.hears(t, fmt.Sprintf("c:5 #%d missed %d", i+2, i))
+		second.expectEvents(t, fmt.Sprintf("c:5 #%d missed %d", i+2, i))
 	}
-	w.say(refs[1], "three")
-	second.hears(t, "c:6 #2 three")
+	fx.say(refs[1], "three")
+	second.expectEvents(t, "c:6 #2 three")
 }
 
 func TestOurClientAnswersPings(t *testing.T) {
-	w := newWorld(t, rawTCP)
-	session.PingEvery.Set(&w.policy, 10*time.Minute)
-	session.PongTimeout.Set(&w.policy, time.Minute) // Tokens live for an hour.
-	c := w.own(t, w.tcp(), "ann", nil)
-	answered := func() float64 { return w.count("frames_in_total") }
+	fx := newFixture(t, rawTCP)
+	session.PingEvery.Set(&fx.policy, 10*time.Minute)
+	session.PongTimeout.Set(&fx.policy, time.Minute) // Tokens live for an hour.
+	c := fx.goClient(t, fx.tcp(), "ann", nil)
+	answered := func() float64 { return fx.count("frames_in_total") }
 	for range 3 {
 		before := answered()
-		w.shift.Add(int64(session.PingEvery.Of(&w.policy)))
-		until(t, "the answer to a ping", func() bool { return answered() > before })
+		fx.shift.Add(int64(session.PingEvery.Of(&fx.policy)))
+		waitFor(t, "the answer to a ping", func() bool { return answered() > before })
 	}
-	w.log(entity.Conversation(1, 5), "ann")
-	if err := c.Call(patient(t), "Messages.Send", &pb.SendRequest{ConversationId: 5}, &pb.SendResponse{}); err != nil {
+	fx.log(entity.Conversation(1, 5), "ann")
+	if err := c.Call(testContext(t), "Messages.Send", &pb.SendRequest{ConversationId: 5}, &pb.SendResponse{}); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestOurClientGetsTheReasonForADisconnect(t *testing.T) {
-	w := newWorld(t, rawTCP)
-	c := w.own(t, w.tcp(), "ann", nil)
+	fx := newFixture(t, rawTCP)
+	c := fx.goClient(t, fx.tcp(), "ann", nil)
 	drained := make(chan error, 1)
-	go func() { drained <- w.server.Drain(drainContext(t)) }()
-	c.hears(t, "over 3001")
-	if err := c.Call(patient(t), "Messages.Send", &pb.SendRequest{}, &pb.SendResponse{}); err == nil {
+	go func() { drained <- fx.server.Drain(drainContext(t)) }()
+	c.expectEvents(t, "over 3001")
+	if err := c.Call(testContext(t), "Messages.Send", &pb.SendRequest{}, &pb.SendResponse{}); err == nil {
 		t.Error("a call succeeds after the end")
 	}
-	if err := errors.Join(<-drained, <-w.ended); err != nil {
+	if err := errors.Join(<-drained, <-fx.ended); err != nil {
 		t.Error(err)
 	}
-	w.ended <- nil
+	fx.ended <- nil
 }

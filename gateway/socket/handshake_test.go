@@ -31,28 +31,28 @@ func TestAbortedTLSHandshakesKeepNobodyOut(t *testing.T) {
 	hello := firstMessage(t)
 	for name, says := range map[string][]byte{"at once": nil, "in the first message": hello[:len(hello)/2], "after it": hello} {
 		t.Run(name, func(t *testing.T) {
-			w := secured(t, func(c *Config) { c.MaxUnauthenticated, c.Loops, c.addressOf = 40, 1, ratelimit.AddressOf })
+			fx := withTLS(t, func(c *Config) { c.MaxUnauthenticated, c.Loops, c.addressOf = 40, 1, ratelimit.AddressOf })
 			before := runtime.NumGoroutine()
-			w.flood(w.server.Addr(WebSocket), 17, 20, says)
-			slow := w.upgrade()
-			w.flood(w.server.Addr(WebSocket), 17, 10, says)
+			fx.flood(fx.server.Addr(WebSocket), 17, 20, says)
+			slow := fx.upgrade()
+			fx.flood(fx.server.Addr(WebSocket), 17, 10, says)
 			slow.write(frame(wire.Text, `{"id":1,"connect":{"token":"slow"}}`))
 			if _, b := slow.frame(); !bytes.Contains(b, []byte(`"connect"`)) {
 				t.Errorf("the client that needed more time got %q", b)
 			}
-			until(t, "the end of the handshakes that made room", func() bool { return runtime.NumGoroutine() <= before+40 })
+			waitFor(t, "the end of the handshakes that made room", func() bool { return runtime.NumGoroutine() <= before+40 })
 		})
 	}
 }
 
-// corked is a connection that sends the given number of writes and buffers all others.
-type corked struct {
+// corkedConn is a connection that sends the given number of writes and buffers all others.
+type corkedConn struct {
 	net.Conn
 	sends int
 	kept  bytes.Buffer
 }
 
-func (c *corked) Write(b []byte) (int, error) {
+func (c *corkedConn) Write(b []byte) (int, error) {
 	if c.sends--; c.sends < 0 {
 		return c.kept.Write(b)
 	}
@@ -60,23 +60,23 @@ func (c *corked) Write(b []byte) (int, error) {
 }
 
 func TestALargeRequestMayFollowTheHandshakeAtOnce(t *testing.T) {
-	w := newWorld(t, shared, func(c *Config) { c.TLS = serverTLS(t) })
-	w.serve()
-	r := w.bare(w.server.Addr(HTTP))
-	socket := &corked{Conn: r.Conn, sends: 1}
+	fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = serverTLS(t) })
+	fx.serve()
+	r := fx.bare(fx.server.Addr(HTTP))
+	socket := &corkedConn{Conn: r.Conn, sends: 1}
 	r.encrypt(socket, clientTLS)
 	const size = 10 * wire.MaxMessageBytes // Too much for a call. The client must get an error that says so.
 	r.write(fmt.Appendf(nil, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", size, make([]byte, size)))
-	for range cap(w.server.shaking) { // The server is busy, so that all of it arrives first.
-		w.server.shaking <- struct{}{}
+	for range cap(fx.server.handshakeSlots) { // The server is busy, so that all of it arrives first.
+		fx.server.handshakeSlots <- struct{}{}
 	}
-	sent, before := socket.kept.Len(), w.count("bytes_in_total")
+	sent, before := socket.kept.Len(), fx.count("bytes_in_total")
 	if _, err := socket.kept.WriteTo(socket.Conn); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the request", func() bool { return int(w.count("bytes_in_total")-before) == sent })
-	for range cap(w.server.shaking) {
-		<-w.server.shaking
+	waitFor(t, "the request", func() bool { return int(fx.count("bytes_in_total")-before) == sent })
+	for range cap(fx.server.handshakeSlots) {
+		<-fx.server.handshakeSlots
 	}
 	if status := r.response(); status != 200 {
 		t.Errorf("status = %d, want 200", status)
@@ -87,11 +87,11 @@ func TestALargeRequestMayFollowTheHandshakeAtOnce(t *testing.T) {
 // does not continue it.
 func BenchmarkHalfHandshake(b *testing.B) {
 	const connections = 2900
-	w := secured(b, func(c *Config) { c.HandshakeTimeout = time.Hour })
+	fx := withTLS(b, func(c *Config) { c.HandshakeTimeout = time.Hour })
 	hello := firstMessage(b)
 	heap, resident := memory(b)
 	for range connections {
-		c := w.bare(w.server.Addr(WebSocket))
+		c := fx.bare(fx.server.Addr(WebSocket))
 		c.write(hello)
 		if _, err := c.in.Peek(1); err != nil {
 			b.Fatal(err)

@@ -27,15 +27,15 @@ import (
 	"kith/gateway/wire"
 )
 
-// A world is a server on loopback and a backend in memory.
-type world struct {
+// A fixture is a server on loopback and a backend in memory.
+type fixture struct {
 	t       testing.TB
 	hub     *session.Hub
 	server  *Server
 	metrics *prometheus.Registry
 	policy  entity.Policy
 	shift   atomic.Int64 // added to the clock, in nanoseconds
-	fuse    fuse         // for panics when the clock is read
+	fuse    panicTrigger // for panics when the clock is read
 	ended   chan error   // what Run returned
 
 	turns chan func() // pending work of the backend, in order
@@ -49,140 +49,140 @@ type eventLog struct {
 	members []uint64
 }
 
-func newWorld(t testing.TB, configure ...func(*Config)) *world {
-	w := &world{
+func newFixture(t testing.TB, configure ...func(*Config)) *fixture {
+	fx := &fixture{
 		t: t, metrics: prometheus.NewRegistry(), turns: make(chan func(), 1<<16),
 		logs: map[entity.Ref]*eventLog{}, ended: make(chan error, 1),
 	}
-	w.policy, _ = entity.Profile("dev")
+	fx.policy, _ = entity.Profile("dev")
 	registry, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.hub, err = session.NewHub(session.Config{
-		Registry: registry, Version: "test", Now: w.now, Metrics: w.metrics,
+	fx.hub, err = session.NewHub(session.Config{
+		Registry: registry, Version: "test", Now: fx.now, Metrics: fx.metrics,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.hub.Serve(w, w)
-	cfg := Config{Hub: w.hub, Listen: []Listener{{"127.0.0.1:0", WebSocket}}, Now: w.now, Metrics: w.metrics, Log: slog.New(slog.DiscardHandler)}
+	fx.hub.Serve(fx, fx)
+	cfg := Config{Hub: fx.hub, Listen: []Listener{{"127.0.0.1:0", WebSocket}}, Now: fx.now, Metrics: fx.metrics, Log: slog.New(slog.DiscardHandler)}
 	for _, f := range configure {
 		f(&cfg)
 	}
-	if w.server, err = New(cfg); err != nil {
+	if fx.server, err = New(cfg); err != nil {
 		t.Fatal(err)
 	}
 	done := make(chan struct{})
 	go func() {
 		for {
 			select {
-			case turn := <-w.turns:
-				w.contained(turn)
+			case turn := <-fx.turns:
+				fx.withRecover(turn)
 			case <-done:
 				return
 			}
 		}
 	}()
-	go func() { w.ended <- w.server.Run() }()
+	go func() { fx.ended <- fx.server.Run() }()
 	select {
-	case <-w.server.Started():
-	case err := <-w.ended:
+	case <-fx.server.Started():
+	case err := <-fx.ended:
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		w.server.Stop()
-		if err := <-w.ended; err != nil && !t.Failed() {
+		fx.server.Stop()
+		if err := <-fx.ended; err != nil && !t.Failed() {
 			t.Error(err)
 		}
 		close(done)
 	})
-	return w
+	return fx
 }
 
-func (w *world) now() time.Time {
-	w.fuse.burn()
-	return time.Now().Add(time.Duration(w.shift.Load()))
+func (fx *fixture) now() time.Time {
+	fx.fuse.hit()
+	return time.Now().Add(time.Duration(fx.shift.Load()))
 }
 
-func (w *world) addr() string { return w.server.Addr(WebSocket).String() }
+func (fx *fixture) addr() string { return fx.server.Addr(WebSocket).String() }
 
-func (w *world) url() string {
-	if w.server.cfg.TLS != nil {
-		return "wss://" + w.addr() + wire.SocketPath
+func (fx *fixture) url() string {
+	if fx.server.cfg.TLS != nil {
+		return "wss://" + fx.addr() + wire.SocketPath
 	}
-	return "ws://" + w.addr() + wire.SocketPath
+	return "ws://" + fx.addr() + wire.SocketPath
 }
 
 // Verify accepts the name of a user as their token.
-func (w *world) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
+func (fx *fixture) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
 	if token == "" {
 		return entity.Caller{}, auth.Lease{}, entity.Errorf(entity.Unauthorized, "there is no token")
 	}
 	c := entity.UserCaller(1, token, "phone")
-	return c, auth.Lease{Expires: w.now().Add(time.Hour)}, nil
+	return c, auth.Lease{Expires: fx.now().Add(time.Hour)}, nil
 }
 
-func (w *world) Policy(entity.Tenant) *entity.Policy { return &w.policy }
+func (fx *fixture) Policy(entity.Tenant) *entity.Policy { return &fx.policy }
 
-func (w *world) Submit(c *entity.Call, done func(entity.Result)) {
-	w.turns <- func() {
+func (fx *fixture) Submit(c *entity.Call, done func(entity.Result)) {
+	fx.turns <- func() {
 		switch req := c.Req.(type) {
 		case *pb.ConnectDeviceRequest:
-			if w.log(c.To, c.Caller.User) {
+			if fx.log(c.To, c.Caller.User) {
 				done(entity.Result{Reply: &pb.ConnectDeviceResponse{UserCreated: true}})
-				w.emit(c.To, "", &pb.UserCreated{})
+				fx.emit(c.To, "", &pb.UserCreated{})
 				return
 			}
 			done(entity.Result{Reply: &pb.ConnectDeviceResponse{}})
 		case *pb.SendRequest:
-			e := w.append(c.To, c.Caller.User, &pb.MessageSent{Content: req.Content})
+			e := fx.append(c.To, c.Caller.User, &pb.MessageSent{Content: req.Content})
 			done(entity.Result{Reply: &pb.SendResponse{Seq: e.Seq, At: e.At}})
-			w.hub.Published(e)
+			fx.hub.Published(e)
 		default:
 			done(entity.Result{Err: entity.Errorf(entity.Denied, "you may not")})
 		}
-		w.hub.Released()
+		fx.hub.Released()
 	}
 }
 
-func (w *world) Positions(_ entity.Caller, _ func() bool, refs []entity.Ref, done func([]entity.Position)) {
-	w.turns <- func() {
-		w.mu.Lock()
+func (fx *fixture) Positions(_ entity.Caller, _ func() bool, refs []entity.Ref, done func([]entity.Position)) {
+	fx.turns <- func() {
+		fx.mu.Lock()
 		all := make([]entity.Position, len(refs))
 		for i, ref := range refs {
-			if l := w.logs[ref]; l != nil {
+			if l := fx.logs[ref]; l != nil {
 				all[i] = entity.Position{Ref: ref, Head: uint64(len(l.events)), Epoch: "e1", PushToMembers: true}
 			} else {
 				all[i] = entity.Position{Ref: ref, Err: entity.Errorf(entity.NotFound, "there is no such log")}
 			}
 		}
-		w.mu.Unlock()
+		fx.mu.Unlock()
 		done(all)
 	}
 }
 
 // InitialPositions returns the user's own log and every log of which they are a member.
-func (w *world) InitialPositions(viewer entity.Caller, _ func() bool, _ map[entity.Ref]uint64, done func(entity.InitialPositions)) {
+func (fx *fixture) InitialPositions(viewer entity.Caller, _ func() bool, _ map[entity.Ref]uint64, done func(entity.InitialPositions)) {
 	refs := []entity.Ref{viewer.Ref()}
-	w.mu.Lock()
-	for ref, l := range w.logs {
+	fx.mu.Lock()
+	for ref, l := range fx.logs {
 		if ref != refs[0] && slices.Contains(l.members, viewer.Number) {
 			refs = append(refs, ref)
 		}
 	}
-	w.mu.Unlock()
-	w.Positions(viewer, nil, refs, func(all []entity.Position) { done(entity.InitialPositions{Positions: all}) })
+	fx.mu.Unlock()
+	fx.Positions(viewer, nil, refs, func(all []entity.Position) { done(entity.InitialPositions{Positions: all}) })
 }
 
 // Published returns the stamp of all events here, so that they count as published.
-func (w *world) Published() uint64 { return 0 }
+func (fx *fixture) Published() uint64 { return 0 }
 
-func (w *world) Replay(_ entity.Caller, _ func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
-	w.turns <- func() {
-		w.mu.Lock()
-		rest := w.logs[ref].events[after:]
-		w.mu.Unlock()
+func (fx *fixture) Replay(_ entity.Caller, _ func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
+	fx.turns <- func() {
+		fx.mu.Lock()
+		rest := fx.logs[ref].events[after:]
+		fx.mu.Unlock()
 		page := entity.Page{Events: rest[:min(limit, len(rest))], Through: after, More: len(rest) > limit}
 		if n := len(page.Events); n > 0 {
 			page.Through = page.Events[n-1].Seq
@@ -192,10 +192,10 @@ func (w *world) Replay(_ entity.Caller, _ func() bool, ref entity.Ref, after uin
 }
 
 // log makes a log if it does not exist, and reports whether it did.
-func (w *world) log(ref entity.Ref, members ...string) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.logs[ref] != nil {
+func (fx *fixture) log(ref entity.Ref, members ...string) bool {
+	fx.mu.Lock()
+	defer fx.mu.Unlock()
+	if fx.logs[ref] != nil {
 		return false
 	}
 	l := &eventLog{}
@@ -203,14 +203,14 @@ func (w *world) log(ref entity.Ref, members ...string) bool {
 		l.members = append(l.members, entity.UserNumber(1, m))
 	}
 	slices.Sort(l.members)
-	w.logs[ref] = l
+	fx.logs[ref] = l
 	return true
 }
 
-func (w *world) append(ref entity.Ref, by string, body proto.Message) *entity.Event {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	l := w.logs[ref]
+func (fx *fixture) append(ref entity.Ref, by string, body proto.Message) *entity.Event {
+	fx.mu.Lock()
+	defer fx.mu.Unlock()
+	l := fx.logs[ref]
 	e := &entity.Event{
 		Ref: ref, Seq: uint64(len(l.events) + 1), At: 1, By: by, Body: body,
 		Type:     &entity.EventType{Number: 16, Name: string(body.ProtoReflect().Descriptor().Name())},
@@ -220,14 +220,14 @@ func (w *world) append(ref entity.Ref, by string, body proto.Message) *entity.Ev
 	return e
 }
 
-func (w *world) emit(ref entity.Ref, by string, body proto.Message) {
-	w.hub.Published(w.append(ref, by, body))
-	w.hub.Released()
+func (fx *fixture) emit(ref entity.Ref, by string, body proto.Message) {
+	fx.hub.Published(fx.append(ref, by, body))
+	fx.hub.Released()
 }
 
 // say sends a message from the backend's goroutine.
-func (w *world) say(ref entity.Ref, text string) {
-	w.turns <- func() { w.emit(ref, "bob", textMessage(text)) }
+func (fx *fixture) say(ref entity.Ref, text string) {
+	fx.turns <- func() { fx.emit(ref, "bob", textMessage(text)) }
 }
 
 func textMessage(text string) *pb.MessageSent {
@@ -235,11 +235,11 @@ func textMessage(text string) *pb.MessageSent {
 }
 
 // count returns the value of a counter or gauge, the sum over all labels.
-func (w *world) count(name string) (sum float64) {
-	w.t.Helper()
-	all, err := w.metrics.Gather()
+func (fx *fixture) count(name string) (sum float64) {
+	fx.t.Helper()
+	all, err := fx.metrics.Gather()
 	if err != nil {
-		w.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
 	for _, f := range all {
 		if f.GetName() != "kith_gateway_"+name {
@@ -252,48 +252,48 @@ func (w *world) count(name string) (sum float64) {
 	return sum
 }
 
-// A raw is a client that can break every rule.
-type raw struct {
+// A rawClient is a client that can break every rule.
+type rawClient struct {
 	t testing.TB
 	net.Conn
 	in *bufio.Reader
 }
 
-// patience is how long a test waits for something that must happen. A test that passes
+// testTimeout is how long a test waits for something that must happen. A test that passes
 // never waits that long.
-const patience = 20 * time.Second
+const testTimeout = 20 * time.Second
 
-func (w *world) dial() *raw {
-	w.t.Helper()
-	return w.dialAt(w.server.Addr(WebSocket))
+func (fx *fixture) dial() *rawClient {
+	fx.t.Helper()
+	return fx.dialAt(fx.server.Addr(WebSocket))
 }
 
 // dialAt connects to an address, with TLS if the server uses it.
-func (w *world) dialAt(addr net.Addr) *raw {
-	w.t.Helper()
-	r := w.bare(addr)
-	if w.server.cfg.TLS != nil {
+func (fx *fixture) dialAt(addr net.Addr) *rawClient {
+	fx.t.Helper()
+	r := fx.bare(addr)
+	if fx.server.cfg.TLS != nil {
 		r.encrypt(r.Conn, clientTLS)
 	}
 	return r
 }
 
-func (w *world) bare(addr net.Addr) *raw {
-	w.t.Helper()
+func (fx *fixture) bare(addr net.Addr) *rawClient {
+	fx.t.Helper()
 	c, err := net.Dial("tcp", addr.String())
 	if err != nil {
-		w.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
-	w.t.Cleanup(func() { _ = c.Close() }) // It may be closed by now.
-	r := &raw{w.t, c, bufio.NewReader(c)}
-	r.patient()
+	fx.t.Cleanup(func() { _ = c.Close() }) // It may be closed by now.
+	r := &rawClient{fx.t, c, bufio.NewReader(c)}
+	r.resetDeadline()
 	return r
 }
 
-// patient resets the deadline of the connection.
-func (r *raw) patient() {
+// resetDeadline resets the deadline of the connection.
+func (r *rawClient) resetDeadline() {
 	r.t.Helper()
-	if err := r.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := r.SetDeadline(time.Now().Add(testTimeout)); err != nil {
 		r.t.Fatal(err)
 	}
 }
@@ -302,28 +302,28 @@ const request = "GET " + wire.SocketPath + " HTTP/1.1\r\nHost: example.com\r\nCo
 	"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
 
 // upgrade opens a WebSocket on a connection.
-func (w *world) upgrade() *raw {
-	w.t.Helper()
-	r := w.dial()
+func (fx *fixture) upgrade() *rawClient {
+	fx.t.Helper()
+	r := fx.dial()
 	r.write([]byte(request + "\r\n"))
 	if status := r.response(); status != 101 {
-		w.t.Fatalf("the handshake's status is %d", status)
+		fx.t.Fatalf("the handshake's status is %d", status)
 	}
 	return r
 }
 
 // welcome connects as a user.
-func (w *world) welcome(user, data string) *raw {
-	w.t.Helper()
-	r := w.upgrade()
+func (fx *fixture) welcome(user, data string) *rawClient {
+	fx.t.Helper()
+	r := fx.upgrade()
 	r.write(frame(wire.Text, fmt.Sprintf(`{"id":1,"connect":{"token":%q%s}}`, user, data)))
 	if op, payload := r.frame(); op != wire.Text || !bytes.Contains(payload, []byte(`"connect":{`)) {
-		w.t.Fatalf("connecting was answered with %d %q", op, payload)
+		fx.t.Fatalf("connecting was answered with %d %q", op, payload)
 	}
 	return r
 }
 
-func (r *raw) write(b []byte) {
+func (r *rawClient) write(b []byte) {
 	r.t.Helper()
 	if _, err := r.Write(b); err != nil {
 		r.t.Fatal(err)
@@ -331,7 +331,7 @@ func (r *raw) write(b []byte) {
 }
 
 // response reads an HTTP response and returns its status.
-func (r *raw) response() (status int) {
+func (r *rawClient) response() (status int) {
 	r.t.Helper()
 	line, err := r.in.ReadString('\n')
 	if err != nil {
@@ -349,7 +349,7 @@ func (r *raw) response() (status int) {
 }
 
 // frame reads a frame from the server.
-func (r *raw) frame() (wire.Opcode, []byte) {
+func (r *rawClient) frame() (wire.Opcode, []byte) {
 	r.t.Helper()
 	op, payload, err := r.tryFrame()
 	if err != nil {
@@ -358,7 +358,7 @@ func (r *raw) frame() (wire.Opcode, []byte) {
 	return op, payload
 }
 
-func (r *raw) tryFrame() (wire.Opcode, []byte, error) {
+func (r *rawClient) tryFrame() (wire.Opcode, []byte, error) {
 	var head [8]byte
 	if _, err := io.ReadFull(r.in, head[:2]); err != nil {
 		return 0, nil, err
@@ -383,7 +383,7 @@ func (r *raw) tryFrame() (wire.Opcode, []byte, error) {
 
 // closing reads frames until the close frame and returns its code. 0 means that the
 // connection ended without one.
-func (r *raw) closing() uint16 {
+func (r *rawClient) closing() uint16 {
 	r.t.Helper()
 	for {
 		op, payload, err := r.tryFrame()
@@ -394,16 +394,16 @@ func (r *raw) closing() uint16 {
 		case err != nil:
 			return 0
 		case op == wire.Close:
-			code, _ := (wire.Message{Data: payload}).Closing()
+			code, _ := (wire.Message{Data: payload}).CloseStatus()
 			return code
 		}
 	}
 }
 
 // ends waits for the end of the connection.
-func (r *raw) ends() {
+func (r *rawClient) ends() {
 	r.t.Helper()
-	r.patient()
+	r.resetDeadline()
 	_, err := io.Copy(io.Discard, r.in)
 	var timeout net.Error
 	if errors.As(err, &timeout) && timeout.Timeout() {
@@ -425,7 +425,7 @@ func frame(op wire.Opcode, payload string) []byte {
 }
 
 func drainContext(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }

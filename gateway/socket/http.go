@@ -29,21 +29,21 @@ import (
 // request on it is for a WebSocket, the connection returns to a loop: see Upgrade. That
 // happens with proxies that reuse connections.
 type httpConn struct {
-	server         *Server
-	*tlsloop.Ahead // the decrypted stream: the socket, or TLS on it
-	remote         net.Addr
-	tcp            *net.TCPConn
-	tls            *secure     // nil: no TLS
-	speech         Speech      // of the listener that accepted it
-	left           atomic.Bool // it has returned to a loop, which closes it
+	server              *Server
+	*tlsloop.PrefixConn // the decrypted stream: the socket, or TLS on it
+	remote              net.Addr
+	tcp                 *net.TCPConn
+	tls                 *tlsState   // nil: no TLS
+	protocols           Protocols   // of the listener that accepted it
+	upgraded            atomic.Bool // it has returned to a loop, which closes it
 }
 
 // RemoteAddr returns the address of the client, also behind a trusted proxy.
 func (g *httpConn) RemoteAddr() net.Addr { return g.remote }
 
-// answerTime is how long after its read deadline a connection can still write. 5 s: this is
+// writeGrace is how long after its read deadline a connection can still write. 5 s: this is
 // enough to send a slow client the error.
-const answerTime = 5 * time.Second
+const writeGrace = 5 * time.Second
 
 // SetReadDeadline also bounds writes, because TLS answers some messages while it reads. A
 // caller that needs more time to write sets its own deadline afterwards.
@@ -51,7 +51,7 @@ func (g *httpConn) SetReadDeadline(t time.Time) error {
 	if t.IsZero() {
 		return g.SetDeadline(t)
 	}
-	return errors.Join(g.Ahead.SetReadDeadline(t), g.SetWriteDeadline(t.Add(answerTime)))
+	return errors.Join(g.PrefixConn.SetReadDeadline(t), g.SetWriteDeadline(t.Add(writeGrace)))
 }
 
 // CloseWrite closes our side of the stream.
@@ -64,44 +64,44 @@ func (g *httpConn) CloseWrite() (err error) {
 
 // Close closes the connection, unless it has returned to a loop.
 func (g *httpConn) Close() error {
-	if g.left.Load() {
+	if g.upgraded.Load() {
 		return nil
 	}
-	return g.Ahead.Close()
+	return g.PrefixConn.Close()
 }
 
-// A leaving is a connection that is being moved from its loop to the HTTP server.
-type leaving struct {
-	fd     int
-	speech Speech
-	remote netip.Addr
-	from   netip.Prefix // the address that httpListener.waiting counts it for
-	clear  []byte       // received and not encrypted, or decrypted
-	sealed []byte       // received over TLS and not decrypted yet
-	tls    *secure
+// A httpHandoff is a connection that is being moved from its loop to the HTTP server.
+type httpHandoff struct {
+	fd         int
+	protocols  Protocols
+	remote     netip.Addr
+	from       netip.Prefix // the address that httpListener.waiting counts it for
+	plaintext  []byte       // received and not encrypted, or decrypted
+	ciphertext []byte       // received over TLS and not decrypted yet
+	tls        *tlsState
 }
 
 // httpListener is the net.Listener of the HTTP server.
 type httpListener struct {
-	coming  chan leaving
+	backlog chan httpHandoff
 	waiting *ratelimit.Addresses // counts the connections in coming by address
 	ended   chan struct{}
 	end     sync.Once
 	server  *Server
 }
 
-// maxComing is how many connections may wait for the HTTP server to accept them. 256:
+// maxBacklog is how many connections may wait for the HTTP server to accept them. 256:
 // meanwhile they count neither as sockets nor as HTTP connections, so their file
 // descriptors come out of FileReserve.
-const maxComing = 256
+const maxBacklog = 256
 
-// maxComingOfAddress is how many of them may come from one address, so that a client that
+// maxBacklogPerAddress is how many of them may come from one address, so that a client that
 // opens thousands per second leaves room for others.
-const maxComingOfAddress = maxComing / 4
+const maxBacklogPerAddress = maxBacklog / 4
 
 func newHTTPListener(s *Server) *httpListener {
 	return &httpListener{
-		coming: make(chan leaving, maxComing), waiting: ratelimit.NewAddresses(maxComingOfAddress),
+		backlog: make(chan httpHandoff, maxBacklog), waiting: ratelimit.NewAddresses(maxBacklogPerAddress),
 		ended: make(chan struct{}), server: s,
 	}
 }
@@ -110,9 +110,9 @@ func newHTTPListener(s *Server) *httpListener {
 func (g *httpListener) Accept() (net.Conn, error) {
 	for {
 		select {
-		case l := <-g.coming:
+		case l := <-g.backlog:
 			g.waiting.Release(l.from)
-			c, err := l.arrive(g.server)
+			c, err := l.netConn(g.server)
 			switch {
 			case err != nil:
 				g.server.cfg.Log.Warn("a connection cannot be passed to the HTTP server", "error", err)
@@ -132,7 +132,7 @@ func (g *httpListener) Close() error {
 	g.end.Do(func() { close(g.ended) })
 	for {
 		select {
-		case l := <-g.coming:
+		case l := <-g.backlog:
 			_ = syscall.Close(l.fd) // Nothing was written.
 		default:
 			return nil
@@ -145,8 +145,8 @@ func (g *httpListener) Addr() net.Addr { return g.server.Addr(HTTP) }
 // maxUnsentBytes bounds what the kernel keeps of an HTTP response beyond what it has sent: two buffers of a download.
 const maxUnsentBytes = 128 << 10
 
-// arrive turns the file descriptor into a connection of package net.
-func (l *leaving) arrive(s *Server) (*httpConn, error) {
+// netConn turns the file descriptor into a connection of package net.
+func (l *httpHandoff) netConn(s *Server) (*httpConn, error) {
 	f := os.NewFile(uintptr(l.fd), "tcp")
 	c, err := net.FileConn(f)
 	if err = errors.Join(err, f.Close()); err != nil {
@@ -159,24 +159,24 @@ func (l *leaving) arrive(s *Server) (*httpConn, error) {
 		}) // It works without, too.
 	}
 	g := &httpConn{
-		server: s, speech: l.speech, tls: l.tls, tcp: c.(*net.TCPConn),
+		server: s, protocols: l.protocols, tls: l.tls, tcp: c.(*net.TCPConn),
 		remote: net.TCPAddrFromAddrPort(netip.AddrPortFrom(l.remote, 0)),
 	}
 	if l.tls != nil {
-		l.tls.Move(c, l.sealed)
+		l.tls.SetTransport(c, l.ciphertext)
 		c = l.tls.Conn
 	}
-	g.Ahead = &tlsloop.Ahead{Conn: c, Early: l.clear}
+	g.PrefixConn = &tlsloop.PrefixConn{Conn: c, Prefix: l.plaintext}
 	return g, nil
 }
 
-// crowded refuses a connection because too many wait for the HTTP server.
-var crowded = &wire.UpgradeError{Status: wire.StatusUnavailable, Msg: "there are too many connections; try again"}
+// errBacklogFull refuses a connection because too many wait for the HTTP server.
+var errBacklogFull = &wire.UpgradeError{Status: wire.StatusUnavailable, Msg: "there are too many connections; try again"}
 
-// handOver passes the connection to the HTTP server, with the received part of its first
+// handOffHTTP passes the connection to the HTTP server, with the received part of its first
 // request. It returns false, because the loop has nothing more to do with the connection,
 // unless the connection has to be refused.
-func (c *conn) handOver(speech Speech, clear []byte) (open bool) {
+func (c *conn) handOffHTTP(protocols Protocols, clear []byte) (open bool) {
 	httpListener := c.loop.server.httpListener
 	select {
 	case <-httpListener.ended:
@@ -184,7 +184,7 @@ func (c *conn) handOver(speech Speech, clear []byte) (open bool) {
 	default:
 	}
 	if !httpListener.waiting.Take(c.address) {
-		return c.refuse(crowded)
+		return c.refuse(errBacklogFull)
 	}
 	fd, err := c.gnet.Dup()
 	if err != nil {
@@ -192,15 +192,15 @@ func (c *conn) handOver(speech Speech, clear []byte) (open bool) {
 		c.loop.server.cfg.Log.Warn("a connection cannot be passed to the HTTP server", "error", err)
 		return false
 	}
-	l := leaving{fd: fd, speech: speech, remote: ratelimit.PeerOf(c.gnet.RemoteAddr()), from: c.address, clear: bytes.Clone(clear), tls: c.tls}
+	l := httpHandoff{fd: fd, protocols: protocols, remote: ratelimit.PeerOf(c.gnet.RemoteAddr()), from: c.address, plaintext: bytes.Clone(clear), tls: c.tls}
 	if c.address.IsValid() {
 		l.remote = c.address.Addr() // A trusted proxy may have sent another address.
 	}
 	if c.tls != nil {
-		l.sealed = c.tls.Unread()
+		l.ciphertext = c.tls.Unread()
 	}
 	select {
-	case httpListener.coming <- l:
+	case httpListener.backlog <- l:
 		c.tls = nil // The HTTP server owns it now.
 		return false
 	default:
@@ -208,13 +208,13 @@ func (c *conn) handOver(speech Speech, clear []byte) (open bool) {
 	httpListener.waiting.Release(c.address)
 	_ = syscall.Close(fd) // This is only a duplicate: the connection stays open.
 	if c.tls != nil {
-		c.tls.MoveToLoop(c.gnet, l.sealed)
+		c.tls.MoveToLoop(c.gnet, l.ciphertext)
 	}
-	return c.refuse(crowded)
+	return c.refuse(errBacklogFull)
 }
 
 // Upgradable reports whether the listener that accepted the connection allows WebSockets.
-func (g *httpConn) Upgradable() bool { return g.speech&WebSocket != 0 }
+func (g *httpConn) Upgradable() bool { return g.protocols&WebSocket != 0 }
 
 // Upgrade returns the connection to a loop, with the header of the request for a
 // WebSocket. It waits until the loop has the connection, so that the connection is always
@@ -222,11 +222,11 @@ func (g *httpConn) Upgradable() bool { return g.speech&WebSocket != 0 }
 func (g *httpConn) Upgrade(request []byte) error {
 	loops := *g.server.loops.Load()
 	l := slices.MinFunc(loops, func(a, b *loop) int { return cmp.Compare(a.count.Load(), b.count.Load()) })
-	registered, err := l.gnet.Enroll(gnet.NewContext(context.Background(), &returning{g, request}), g.tcp)
+	registered, err := l.gnet.Enroll(gnet.NewContext(context.Background(), &upgradeHandoff{g, request}), g.tcp)
 	if err != nil {
 		return err
 	}
-	g.left.Store(true) // From here on gnet closes it, also after an error.
+	g.upgraded.Store(true) // From here on gnet closes it, also after an error.
 	select {
 	case r := <-registered:
 		return r.Err
@@ -235,24 +235,24 @@ func (g *httpConn) Upgrade(request []byte) error {
 	}
 }
 
-// A returning is an HTTP connection that becomes a WebSocket.
-type returning struct {
+// A upgradeHandoff is an HTTP connection that becomes a WebSocket.
+type upgradeHandoff struct {
 	*httpConn
 	request []byte
 }
 
-// comeBack continues as if the request for a WebSocket were the connection's first one.
-func (c *conn) comeBack(r *returning) gnet.Action {
+// resumeUpgrade continues as if the request for a WebSocket were the connection's first one.
+func (c *conn) resumeUpgrade(r *upgradeHandoff) gnet.Action {
 	if c.tls = r.tls; c.tls != nil {
 		c.tls.MoveToLoop(c.gnet, c.tls.Unread())
 	}
-	c.phase = handshaking
+	c.phase = phaseUpgrade
 	if client := ratelimit.PeerOf(r.remote); c.proxied && client != ratelimit.PeerOf(c.gnet.RemoteAddr()) && !c.setClient(client) {
 		return gnet.Close
 	}
-	if _, open := c.take(r.request); !open || c.phase == dead {
+	if _, open := c.consume(r.request); !open || c.phase == phaseClosed {
 		return gnet.Close
 	}
-	c.answer()
+	c.flushReplies()
 	return gnet.None
 }

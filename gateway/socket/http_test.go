@@ -18,12 +18,12 @@ import (
 	"kith/gateway/wire"
 )
 
-// shared makes one address accept HTTP and WebSockets.
-func shared(c *Config) { c.Listen = []Listener{{"127.0.0.1:0", WebSocket | HTTP}} }
+// withHTTP makes one address accept HTTP and WebSockets.
+func withHTTP(c *Config) { c.Listen = []Listener{{"127.0.0.1:0", WebSocket | HTTP}} }
 
 // serve answers HTTP like package httpapi. A request for a WebSocket returns the
 // connection to its loop.
-func (w *world) serve() {
+func (fx *fixture) serve() {
 	s := &http.Server{Handler: http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Upgrade") == "" {
 			body, err := io.ReadAll(r.Body)
@@ -32,26 +32,26 @@ func (w *world) serve() {
 		}
 		c, _, err := http.NewResponseController(out).Hijack()
 		if err != nil {
-			w.t.Error(err)
+			fx.t.Error(err)
 			return
 		}
 		err = c.(*httpConn).Upgrade([]byte(request + "\r\n"))
 		if err != nil && !errors.Is(err, net.ErrClosed) { // The test may have ended the server meanwhile.
-			w.t.Error(err)
+			fx.t.Error(err)
 		}
 		_ = c.Close() // It has returned to a loop.
 	})}
-	go func() { _ = s.Serve(w.server.HTTP()) }() // It ends with the server.
-	w.t.Cleanup(func() { _ = s.Close() })
+	go func() { _ = s.Serve(fx.server.HTTP()) }() // It ends with the server.
+	fx.t.Cleanup(func() { _ = s.Close() })
 }
 
-// entrances are the ways in which a client can connect.
-var entrances = map[string]func(testing.TB) *tls.Config{
+// tlsModes are the ways in which a client can connect.
+var tlsModes = map[string]func(testing.TB) *tls.Config{
 	"in clear": func(testing.TB) *tls.Config { return nil },
 	"over TLS": serverTLS,
 }
 
-func (r *raw) ask(head, body string) (status int, answer string) {
+func (r *rawClient) ask(head, body string) (status int, answer string) {
 	r.t.Helper()
 	r.write([]byte(head + " HTTP/1.1\r\nHost: x\r\nContent-Length: " + fmt.Sprint(len(body)) + "\r\n\r\n" + body))
 	resp, err := http.ReadResponse(r.in, nil)
@@ -66,11 +66,11 @@ func (r *raw) ask(head, body string) (status int, answer string) {
 }
 
 func TestOneAddressServesHTTPAndWebSockets(t *testing.T) {
-	for name, config := range entrances {
+	for name, config := range tlsModes {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, shared, func(c *Config) { c.TLS = config(t) })
-			w.serve()
-			r := w.dial()
+			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) })
+			fx.serve()
+			r := fx.dial()
 			for _, size := range []int{0, 1, 5000, 3 << 20, 7} { // On one connection.
 				status, answer := r.ask(fmt.Sprint("POST /", size), strings.Repeat("x", size))
 				if want := fmt.Sprintf("/%d %d <nil>", size, size); status != 200 || !strings.HasSuffix(answer, want) {
@@ -86,7 +86,7 @@ func TestOneAddressServesHTTPAndWebSockets(t *testing.T) {
 			if _, b := r.frame(); !bytes.Contains(b, []byte(`"connect":{`)) {
 				t.Errorf("connecting was answered with %q", b)
 			}
-			first := w.dial()
+			first := fx.dial()
 			first.write([]byte(request + "\r\n"))
 			if status := first.response(); status != 101 {
 				t.Errorf("status = %d, want 101", status)
@@ -96,15 +96,15 @@ func TestOneAddressServesHTTPAndWebSockets(t *testing.T) {
 }
 
 func TestAClosedConnectionLeavesNothingBehind(t *testing.T) {
-	for name, config := range entrances {
+	for name, config := range tlsModes {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, shared, func(c *Config) { c.TLS = config(t) })
-			w.serve()
+			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) })
+			fx.serve()
 			before := openFiles(t)
 			for range 50 {
-				r := w.bare(w.server.Addr(HTTP))
+				r := fx.bare(fx.server.Addr(HTTP))
 				socket := r.Conn.(*net.TCPConn)
-				if w.server.cfg.TLS != nil {
+				if fx.server.cfg.TLS != nil {
 					r.encrypt(r.Conn, clientTLS)
 				}
 				r.write([]byte("POST / HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\n\r\n"))
@@ -112,35 +112,35 @@ func TestAClosedConnectionLeavesNothingBehind(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			until(t, "the end of every file", func() bool { return openFiles(t) <= before })
+			waitFor(t, "the end of every file", func() bool { return openFiles(t) <= before })
 		})
 	}
 }
 
 func TestAnHTTPConnectionThatReturnsIsCountedAtOnce(t *testing.T) {
-	w := newWorld(t, shared)
-	r := w.dial()
+	fx := newFixture(t, withHTTP)
+	r := fx.dial()
 	r.write([]byte("POST"))
-	c, err := w.server.HTTP().Accept()
+	c, err := fx.server.HTTP().Accept()
 	if err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the end of the connection at its first loop", func() bool { return w.server.Connections() == 0 })
+	waitFor(t, "the end of the connection at its first loop", func() bool { return fx.server.Connections() == 0 })
 	if err := c.(*httpConn).Upgrade([]byte(request + "\r\n")); err != nil {
 		t.Fatal(err)
 	}
-	if n := w.server.Connections(); n != 1 {
+	if n := fx.server.Connections(); n != 1 {
 		t.Errorf("%d connections are counted, want 1", n)
 	}
 }
 
 func TestSlowClientsGetAnError(t *testing.T) {
-	for name, config := range entrances {
+	for name, config := range tlsModes {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, shared, func(c *Config) { c.TLS = config(t) })
-			r := w.dial()
+			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) })
+			r := fx.dial()
 			r.write([]byte("POST"))
-			c, err := w.server.HTTP().Accept()
+			c, err := fx.server.HTTP().Accept()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -174,12 +174,12 @@ func openFiles(t *testing.T) int {
 }
 
 func TestEachAddressHasOnlyItsProtocols(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.Listen = append(c.Listen, Listener{"127.0.0.1:0", HTTP}) })
-	w.serve()
-	if status, _ := w.dial().ask("GET /", ""); status != wire.StatusUpgradeRequired {
+	fx := newFixture(t, func(c *Config) { c.Listen = append(c.Listen, Listener{"127.0.0.1:0", HTTP}) })
+	fx.serve()
+	if status, _ := fx.dial().ask("GET /", ""); status != wire.StatusUpgradeRequired {
 		t.Errorf("HTTP where WebSockets are is answered with %d, want 426", status)
 	}
-	status, answer := w.dialAt(w.server.Addr(HTTP)).ask("GET /a", "")
+	status, answer := fx.dialAt(fx.server.Addr(HTTP)).ask("GET /a", "")
 	if status != 200 || !strings.HasSuffix(answer, "/a 0 <nil>") {
 		t.Errorf("HTTP is answered with %d %q", status, answer)
 	}
@@ -190,13 +190,13 @@ func TestAProxyTellsTheClientOfAnHTTPConnection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, config := range entrances {
+	for name, config := range tlsModes {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, shared, func(c *Config) { c.TLS = config(t) }, func(c *Config) { c.Proxies, c.addressOf = proxies, ratelimit.AddressOf })
-			w.serve()
-			r := w.bare(w.server.Addr(HTTP))
-			r.write(preamble(t, "203.0.113.7"))
-			if w.server.cfg.TLS != nil {
+			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) }, func(c *Config) { c.Proxies, c.addressOf = proxies, ratelimit.AddressOf })
+			fx.serve()
+			r := fx.bare(fx.server.Addr(HTTP))
+			r.write(proxyHeader(t, "203.0.113.7"))
+			if fx.server.cfg.TLS != nil {
 				r.encrypt(r.Conn, clientTLS)
 			}
 			if _, answer := r.ask("GET /", ""); !strings.HasPrefix(answer, "203.0.113.7:") {
@@ -208,18 +208,18 @@ func TestAProxyTellsTheClientOfAnHTTPConnection(t *testing.T) {
 
 func TestTokensAreNotAcceptedUnencrypted(t *testing.T) {
 	away := func(netip.Addr) bool { return false }
-	w := newWorld(t, shared, rawTCP, func(c *Config) { c.here = away })
+	fx := newFixture(t, withHTTP, rawTCP, func(c *Config) { c.isLocal = away })
 	for _, ask := range []string{"GET /", "POST /v1/Messages.Send"} {
-		if status, answer := w.dial().ask(ask, ""); status != 403 || !strings.Contains(answer, "https://") {
+		if status, answer := fx.dial().ask(ask, ""); status != 403 || !strings.Contains(answer, "https://") {
 			t.Errorf("%s is answered with %d %q, want 403 and a hint to use https://", ask, status, answer)
 		}
 	}
-	r := w.dial()
+	r := fx.dial()
 	r.write([]byte(request + "\r\n"))
 	if status := r.response(); status != 403 {
 		t.Errorf("a WebSocket is answered with %d, want 403", status)
 	}
-	stream := w.stream()
+	stream := fx.stream()
 	stream.write(encoded(connectAs("ann")))
 	if end := stream.reply().Push.GetDisconnect(); end.GetCode() != 4501 {
 		t.Errorf("raw TCP ends with %v, want 4501", end)
@@ -227,12 +227,12 @@ func TestTokensAreNotAcceptedUnencrypted(t *testing.T) {
 	for name, allowed := range map[string]func(*Config){
 		"TLS":           func(c *Config) { c.TLS = serverTLS(t) },
 		"the operator":  func(c *Config) { c.Insecure = true },
-		"this machine":  func(c *Config) { c.here = netip.Addr.IsLoopback },
+		"this machine":  func(c *Config) { c.isLocal = netip.Addr.IsLoopback },
 		"trusted proxy": func(c *Config) { c.Proxies = ratelimit.Proxies{netip.MustParsePrefix("127.0.0.0/8")} },
 	} {
-		w := newWorld(t, shared, func(c *Config) { c.here = away }, allowed)
-		w.serve()
-		if status, _ := w.dial().ask("GET /", ""); status != 200 {
+		fx := newFixture(t, withHTTP, func(c *Config) { c.isLocal = away }, allowed)
+		fx.serve()
+		if status, _ := fx.dial().ask("GET /", ""); status != 200 {
 			t.Errorf("%s: status = %d, want 200", name, status)
 		}
 	}

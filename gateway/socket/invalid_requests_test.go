@@ -38,9 +38,9 @@ func sendRequest(payload, text string) []byte {
 func TestAMistakeCostsOneCall(t *testing.T) {
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
-			w := newWorld(t)
-			w.log(entity.Conversation(1, 5), "ann")
-			ann := w.sdk(c.new, c.payload, "ann")
+			fx := newFixture(t)
+			fx.log(entity.Conversation(1, 5), "ann")
+			ann := fx.sdk(c.new, c.payload, "ann")
 			ann.connect(t)
 			ann.next(t) // Ann's own log.
 			for _, mistake := range []struct {
@@ -71,8 +71,8 @@ func TestAMistakeCostsOneCall(t *testing.T) {
 }
 
 func TestAMistakeCostsOneCallOverTCP(t *testing.T) {
-	w := newWorld(t, rawTCP)
-	r := w.welcomeStream("ann", nil)
+	fx := newFixture(t, rawTCP)
+	r := fx.welcomeStream("ann", nil)
 	large := &protocol.Command{Id: 2, Rpc: &protocol.RPCRequest{Method: "Messages.Send", Data: make([]byte, 1000_000)}}
 	half := &protocol.Command{Id: 3, Rpc: &protocol.RPCRequest{Method: "Messages.Send", Data: []byte(`{"request_id":"\ud83c"}`)}}
 	r.command(large, half, pingOf(4))

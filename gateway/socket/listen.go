@@ -11,18 +11,18 @@ import (
 	gnetsocket "github.com/panjf2000/gnet/v2/pkg/socket"
 )
 
-// A place is an address that is reserved before the event loops listen on it. Each loop
+// A portReservation is an address that is reserved before the event loops listen on it. Each loop
 // has its own listener there (SO_REUSEPORT). gnet alone would not choose one free port
 // for all loops, and would not notice another server on the same port, for example one
 // that was started twice.
-type place struct {
+type portReservation struct {
 	fd   int // bound, but never listens
 	addr *net.TCPAddr
 }
 
 // reserve binds an address. It fails if another process listens there, unless it is
 // shared, or if the address does not belong to this machine.
-func reserve(listen string, shared bool) (p place, err error) {
+func reserve(listen string, shared bool) (p portReservation, err error) {
 	at, err := net.ResolveTCPAddr("tcp", listen)
 	if err != nil {
 		return p, err
@@ -57,7 +57,7 @@ func reserve(listen string, shared bool) (p place, err error) {
 	if err := gnetsocket.SetReuseport(p.fd, 1); err != nil {
 		return p, err
 	}
-	p.addr, err = boundTo(p.fd)
+	p.addr, err = boundAddr(p.fd)
 	return p, err
 }
 
@@ -75,8 +75,8 @@ func sockaddr(a *net.TCPAddr) (sa syscall.Sockaddr, family int) {
 	return v6, syscall.AF_INET6
 }
 
-// boundTo returns the address of a bound socket, with the port that the system chose.
-func boundTo(fd int) (*net.TCPAddr, error) {
+// boundAddr returns the address of a bound socket, with the port that the system chose.
+func boundAddr(fd int) (*net.TCPAddr, error) {
 	name, err := syscall.Getsockname(fd)
 	if err != nil {
 		return nil, os.NewSyscallError("getsockname", err)
@@ -90,20 +90,20 @@ func boundTo(fd int) (*net.TCPAddr, error) {
 	return nil, fmt.Errorf("a listener has the unknown address %v", name)
 }
 
-// Speech is the set of protocols at an address.
-type Speech uint8
+// Protocols is the set of protocols at an address.
+type Protocols uint8
 
 // One address can have both WebSockets and HTTP: WebSocket|HTTP.
 const (
-	WebSocket Speech = 1 << iota
-	HTTP             // all other HTTP requests; see Server.HTTP
-	Stream           // raw TCP: wire.Stream, without a handshake
+	WebSocket Protocols = 1 << iota
+	HTTP                // all other HTTP requests; see Server.HTTP
+	Stream              // raw TCP: wire.Stream, without a handshake
 )
 
 // A Listener is an address (host and port) with its protocols.
 type Listener struct {
-	Addr   string
-	Speech Speech
+	Addr      string
+	Protocols Protocols
 }
 
 // reserve binds every address in cfg.Listen, and returns them in the form that gnet
@@ -116,7 +116,7 @@ func (s *Server) reserve() (addrs []string, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l.Addr, err)
 		}
-		s.places = append(s.places, p)
+		s.reservations = append(s.reservations, p)
 		s.addrs = append(s.addrs, p.addr)
 		// Keep the host as configured: it decides between IPv4, IPv6 and both.
 		host, _, err := net.SplitHostPort(l.Addr)
@@ -124,14 +124,14 @@ func (s *Server) reserve() (addrs []string, err error) {
 			return nil, fmt.Errorf("%s: %w", l.Addr, err)
 		}
 		addrs = append(addrs, "tcp://"+net.JoinHostPort(host, fmt.Sprint(p.addr.Port)))
-		s.speech[spotOf(p.addr)] = l.Speech
+		s.protocols[listenerKey(p.addr)] = l.Protocols
 	}
 	return addrs, nil
 }
 
-// spotOf normalizes the address of a listener for comparisons. If a listener accepts
+// listenerKey normalizes the address of a listener for comparisons. If a listener accepts
 // connections at all addresses, gnet reports an empty IP address and the system reports [::].
-func spotOf(addr net.Addr) netip.AddrPort {
+func listenerKey(addr net.Addr) netip.AddrPort {
 	tcp, ok := addr.(*net.TCPAddr)
 	if !ok {
 		return netip.AddrPort{}
@@ -144,11 +144,11 @@ func spotOf(addr net.Addr) netip.AddrPort {
 	return netip.AddrPortFrom(ip, spot.Port())
 }
 
-// giveUp closes the sockets of reserve. The loops have their own listeners by then, or
+// releasePorts closes the sockets of reserve. The loops have their own listeners by then, or
 // will never have any.
-func (s *Server) giveUp() {
-	for _, p := range s.places {
+func (s *Server) releasePorts() {
+	for _, p := range s.reservations {
 		_ = syscall.Close(p.fd) // Nothing was written.
 	}
-	s.places = nil
+	s.reservations = nil
 }

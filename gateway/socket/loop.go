@@ -32,8 +32,8 @@ type loop struct {
 	next            int     // index in conns: the next one whose deadlines are checked
 	stalled         []*conn // their sockets are full
 	spare           []*conn // the previous dirty list, emptied for reuse
-	clear           []byte  // a buffer for decrypted data
-	unauthenticated ratelimit.Crowd[*conn]
+	plaintext       []byte  // a buffer for decrypted data
+	unauthenticated ratelimit.EvictionQueue[*conn]
 }
 
 // wake schedules Run, unless it is scheduled already.
@@ -72,7 +72,7 @@ func (l *loop) remove(c *conn) {
 
 // Run does the loop's pending work. It implements gnet.Runnable and runs on the loop.
 func (l *loop) Run(context.Context) error {
-	defer l.server.caught()
+	defer l.server.recoverPanic()
 	l.woken.Store(false) // New work from here on schedules another Run.
 	if l.retries.Swap(false) {
 		l.retry()
@@ -106,7 +106,7 @@ func (l *loop) flushDirty() {
 func (l *loop) stall(c *conn) {
 	c.stalled = true
 	if l.stalled = append(l.stalled, c); len(l.stalled) == 1 {
-		time.AfterFunc(hurriedTick, func() {
+		time.AfterFunc(fastTick, func() {
 			l.retries.Store(true)
 			l.wake()
 		})
@@ -143,20 +143,20 @@ func (l *loop) checkDeadlines(now time.Time) {
 // drain disconnects a random share of the remaining connections. The share is chosen so
 // that the last ones are disconnected shortly before drainBy.
 func (l *loop) drain(now time.Time) {
-	ticks := max(1, time.UnixMilli(l.server.drainBy.Load()).Sub(now)/hurriedTick)
-	staying := l.staying()
+	ticks := max(1, time.UnixMilli(l.server.drainBy.Load()).Sub(now)/fastTick)
+	staying := l.activeConns()
 	share := float64(len(staying)) / float64(ticks) * 2 * rand.Float64()
 	n := min(len(staying), int(share)+1)
 	for _, c := range staying[:n] {
-		c.leave(session.Shutdown)
+		c.disconnect(session.Shutdown)
 	}
 }
 
-// staying returns the connections that were not told to disconnect yet.
-func (l *loop) staying() []*conn {
+// activeConns returns the connections that were not told to disconnect yet.
+func (l *loop) activeConns() []*conn {
 	var all []*conn
 	for _, c := range l.conns {
-		if c.phase <= talking {
+		if c.phase <= phaseOpen {
 			all = append(all, c)
 		}
 	}

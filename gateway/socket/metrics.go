@@ -7,12 +7,12 @@ type metrics struct {
 	connections prometheus.Gauge
 	accepted    prometheus.Counter
 	overCap     *prometheus.CounterVec // by reason
-	displaced   prometheus.Counter     // unauthenticated connections
+	evicted     prometheus.Counter     // unauthenticated connections
 	bytesIn     prometheus.Counter
 	refused     *prometheus.CounterVec // handshakes, by status
 	timedOut    prometheus.Counter
-	unsecured   prometheus.Counter
-	garbled     prometheus.Counter
+	tlsFailures prometheus.Counter
+	badRecords  prometheus.Counter
 	writes      prometheus.Counter
 	stalled     prometheus.Counter
 	panics      prometheus.Counter
@@ -26,16 +26,16 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		connections: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "kith", Subsystem: "gateway", Name: "connections", Help: "Open connections."}),
 		accepted:    prometheus.NewCounter(options("connections_total", "Accepted connections.")),
 		overCap:     prometheus.NewCounterVec(options("connections_refused_total", "Connections closed at once because there were too many (in total or from one address) or because the server is shutting down."), []string{"reason"}),
-		displaced:   prometheus.NewCounter(options("connections_displaced_total", "Unauthenticated connections that were closed to make room for new ones.")),
+		evicted:     prometheus.NewCounter(options("connections_displaced_total", "Unauthenticated connections that were closed to make room for new ones.")),
 		bytesIn:     prometheus.NewCounter(options("bytes_in_total", "Bytes received from clients.")),
 		refused:     prometheus.NewCounterVec(options("handshakes_refused_total", "Refused requests to open a WebSocket, by HTTP status."), []string{"status"}),
 		timedOut:    prometheus.NewCounter(options("handshakes_timed_out_total", "Connections closed because their handshake took too long.")),
-		unsecured:   prometheus.NewCounter(options("tls_handshakes_failed_total", "Failed TLS handshakes. Usual causes are port scanners and clients that do not trust the certificate.")),
-		garbled:     prometheus.NewCounter(options("tls_garbled_total", "TLS connections that ended because received data could not be decrypted, or without a TLS close message.")),
+		tlsFailures: prometheus.NewCounter(options("tls_handshakes_failed_total", "Failed TLS handshakes. Usual causes are port scanners and clients that do not trust the certificate.")),
+		badRecords:  prometheus.NewCounter(options("tls_garbled_total", "TLS connections that ended because received data could not be decrypted, or without a TLS close message.")),
 		writes:      prometheus.NewCounter(options("writes_total", "Writes to sockets; frames per write show how well frames are batched.")),
 		stalled:     prometheus.NewCounter(options("writes_stalled_total", "Writes that left unsent data because the socket was full.")),
 		panics:      prometheus.NewCounter(options("connection_panics_total", "Panics in the gateway. Each ends at most one connection.")),
 	}
-	r.MustRegister(m.connections, m.accepted, m.overCap, m.displaced, m.bytesIn, m.refused, m.timedOut, m.unsecured, m.garbled, m.writes, m.stalled, m.panics)
+	r.MustRegister(m.connections, m.accepted, m.overCap, m.evicted, m.bytesIn, m.refused, m.timedOut, m.tlsFailures, m.badRecords, m.writes, m.stalled, m.panics)
 	return m
 }

@@ -19,8 +19,8 @@ import (
 	"kith/actors/pb"
 )
 
-// An sdk is an unmodified Centrifuge client whose connection the test can cut.
-type sdk struct {
+// An sdkClient is an unmodified Centrifuge client whose connection the test can cut.
+type sdkClient struct {
 	*centrifuge.Client
 	heard        chan string // "c:5 #3", "+c:5 @2", "-c:5", in order
 	disconnected chan centrifuge.DisconnectedEvent
@@ -33,17 +33,17 @@ type sdk struct {
 var clients = []struct {
 	name, payload string
 	new           func(string, centrifuge.Config) *centrifuge.Client
-	server        func(testing.TB, ...func(*Config)) *world
+	server        func(testing.TB, ...func(*Config)) *fixture
 }{
-	{"JSON", "json", centrifuge.NewJsonClient, newWorld},
-	{"protobuf", "json", centrifuge.NewProtobufClient, newWorld},
-	{"protobuf all through", "proto", centrifuge.NewProtobufClient, newWorld},
-	{"protobuf over TLS", "proto", centrifuge.NewProtobufClient, secured},
+	{"JSON", "json", centrifuge.NewJsonClient, newFixture},
+	{"protobuf", "json", centrifuge.NewProtobufClient, newFixture},
+	{"protobuf all through", "proto", centrifuge.NewProtobufClient, newFixture},
+	{"protobuf over TLS", "proto", centrifuge.NewProtobufClient, withTLS},
 }
 
-func (w *world) sdk(new func(string, centrifuge.Config) *centrifuge.Client, payload, user string) *sdk {
-	s := &sdk{heard: make(chan string, 1<<16), disconnected: make(chan centrifuge.DisconnectedEvent, 16)}
-	s.Client = new(w.url(), centrifuge.Config{
+func (fx *fixture) sdk(new func(string, centrifuge.Config) *centrifuge.Client, payload, user string) *sdkClient {
+	s := &sdkClient{heard: make(chan string, 1<<16), disconnected: make(chan centrifuge.DisconnectedEvent, 16)}
+	s.Client = new(fx.url(), centrifuge.Config{
 		Token: user, Name: "test", TLSConfig: clientTLS, Data: fmt.Appendf(nil, `{"payload":%q,"os":"linux"}`, payload),
 		NetDialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			c, err := dialer.DialContext(ctx, network, addr)
@@ -62,10 +62,10 @@ func (w *world) sdk(new func(string, centrifuge.Config) *centrifuge.Client, payl
 	})
 	s.OnUnsubscribed(func(e centrifuge.ServerUnsubscribedEvent) { s.heard <- "-" + e.Channel })
 	s.OnPublication(func(e centrifuge.ServerPublicationEvent) {
-		s.heard <- fmt.Sprintf("%s #%d %s", e.Channel, e.Offset, textOf(w.t, payload, e.Data))
+		s.heard <- fmt.Sprintf("%s #%d %s", e.Channel, e.Offset, textOf(fx.t, payload, e.Data))
 	})
 	s.OnDisconnected(func(e centrifuge.DisconnectedEvent) { s.disconnected <- e })
-	w.t.Cleanup(s.Close)
+	fx.t.Cleanup(s.Close)
 	return s
 }
 
@@ -96,26 +96,26 @@ func textOf(t testing.TB, payload string, data []byte) string {
 }
 
 // next waits for the next event that the client receives.
-func (s *sdk) next(t testing.TB) string {
+func (s *sdkClient) next(t testing.TB) string {
 	t.Helper()
 	select {
 	case h := <-s.heard:
 		return h
 	case e := <-s.disconnected:
 		t.Fatalf("the client was disconnected: %d %s", e.Code, e.Reason)
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("the client receives nothing")
 	}
 	return ""
 }
 
-func (s *sdk) cut() {
+func (s *sdkClient) cut() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_ = s.conn.Close() // It may be cut already.
 }
 
-func (s *sdk) connect(t testing.TB) {
+func (s *sdkClient) connect(t testing.TB) {
 	t.Helper()
 	if err := s.Connect(); err != nil {
 		t.Fatal(err)
@@ -125,13 +125,13 @@ func (s *sdk) connect(t testing.TB) {
 func TestClient(t *testing.T) {
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
-			w := c.server(t)
+			fx := c.server(t)
 			ref := entity.Conversation(1, 5)
-			w.log(ref, "ann", "bob")
-			ann, bob := w.sdk(c.new, c.payload, "ann"), w.sdk(c.new, c.payload, "bob")
+			fx.log(ref, "ann", "bob")
+			ann, bob := fx.sdk(c.new, c.payload, "ann"), fx.sdk(c.new, c.payload, "bob")
 			ann.connect(t)
 			bob.connect(t)
-			for _, s := range []*sdk{ann, bob} {
+			for _, s := range []*sdkClient{ann, bob} {
 				got := []string{s.next(t), s.next(t)}
 				if slices.Sort(got); got[0] != "+c:5 @0" || !strings.HasPrefix(got[1], "+u:") {
 					t.Errorf("the client has %q, want the conversation and the user's own log", got)
@@ -153,7 +153,7 @@ func TestClient(t *testing.T) {
 			if err != nil || len(result.Data) == 0 {
 				t.Fatalf("the result is %q, %v", result.Data, err)
 			}
-			for _, s := range []*sdk{ann, bob} {
+			for _, s := range []*sdkClient{ann, bob} {
 				if got, want := s.next(t), "c:5 #1 "+text; got != want {
 					t.Errorf("got %q, want %q", got, want)
 				}
@@ -175,18 +175,18 @@ func TestRecovery(t *testing.T) {
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			w := c.server(t)
+			fx := c.server(t)
 			refs := []entity.Ref{entity.Conversation(1, 5), entity.Conversation(1, 6)}
 			for _, ref := range refs {
-				w.log(ref, "ann")
+				fx.log(ref, "ann")
 			}
-			ann := w.sdk(c.new, c.payload, "ann")
+			ann := fx.sdk(c.new, c.payload, "ann")
 			ann.connect(t)
 			ann.next(t) // Ann is connected.
 			say := func(n int) {
 				for range n {
 					for _, ref := range refs {
-						w.say(ref, "hi")
+						fx.say(ref, "hi")
 					}
 				}
 			}
@@ -212,19 +212,19 @@ func TestRecovery(t *testing.T) {
 }
 
 func TestNotRecovered(t *testing.T) {
-	w := newWorld(t)
+	fx := newFixture(t)
 	ref := entity.Conversation(1, 5)
-	w.log(ref, "ann")
-	ann := w.sdk(centrifuge.NewJsonClient, "json", "ann")
+	fx.log(ref, "ann")
+	ann := fx.sdk(centrifuge.NewJsonClient, "json", "ann")
 	ann.connect(t)
 	ann.next(t) // Ann is connected.
-	w.say(ref, "one")
-	w.say(ref, "two")
+	fx.say(ref, "one")
+	fx.say(ref, "two")
 	for ann.next(t) != "c:5 #2 two" {
 	}
-	w.mu.Lock()
-	w.logs[ref].events = w.logs[ref].events[:1] // As after a restore that lost something.
-	w.mu.Unlock()
+	fx.mu.Lock()
+	fx.logs[ref].events = fx.logs[ref].events[:1] // As after a restore that lost something.
+	fx.mu.Unlock()
 	ann.cut()
 	for {
 		h := ann.next(t)
@@ -235,7 +235,7 @@ func TestNotRecovered(t *testing.T) {
 			t.Fatalf("received the unexpected %q", h)
 		}
 	}
-	w.say(ref, "other")
+	fx.say(ref, "other")
 	for {
 		if h := ann.next(t); h == "c:5 #2 other" {
 			break
@@ -246,15 +246,15 @@ func TestNotRecovered(t *testing.T) {
 }
 
 func TestInvalidToken(t *testing.T) {
-	w := newWorld(t)
-	s := w.sdk(centrifuge.NewJsonClient, "json", "")
+	fx := newFixture(t)
+	s := fx.sdk(centrifuge.NewJsonClient, "json", "")
 	s.connect(t)
 	select {
 	case e := <-s.disconnected:
 		if e.Code != 101 {
 			t.Errorf("the client was disconnected with %d %q, want 101", e.Code, e.Reason)
 		}
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Error("the client still tries to connect")
 	}
 }

@@ -35,17 +35,17 @@ type Server struct {
 	stopping atomic.Bool // Run must end
 	draining atomic.Bool // no new connections
 
-	speech       map[netip.AddrPort]Speech // by listener; does not change after the first connection
-	shaking      chan struct{}             // see handshake.turns
-	httpListener *httpListener
+	protocols      map[netip.AddrPort]Protocols // by listener; does not change after the first connection
+	handshakeSlots chan struct{}                // see handshake.turns
+	httpListener   *httpListener
 
 	loops   atomic.Pointer[[]*loop] // copied on write
 	drainBy atomic.Int64            // when the last connection is disconnected, in Unix milliseconds
 
-	mu     sync.Mutex // guards the fields below, and writes to loops
-	engine gnet.Engine
-	addrs  []net.Addr // of cfg.Listen
-	places []place
+	mu           sync.Mutex // guards the fields below, and writes to loops
+	engine       gnet.Engine
+	addrs        []net.Addr // of cfg.Listen
+	reservations []portReservation
 }
 
 // New returns a Server. Run starts it.
@@ -56,13 +56,13 @@ func New(cfg Config) (*Server, error) {
 	}
 	s := &Server{
 		cfg: cfg, metrics: newMetrics(cfg.Metrics), addresses: ratelimit.NewAddresses(cfg.MaxPerAddress),
-		started: make(chan struct{}), speech: map[netip.AddrPort]Speech{},
+		started: make(chan struct{}), protocols: map[netip.AddrPort]Protocols{},
 		// Half of the CPU time is left for connected clients.
-		shaking: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
+		handshakeSlots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
 	s.httpListener = newHTTPListener(s)
 	s.loops.Store(&[]*loop{})
-	cfg.Hub.FlushBy(s)
+	cfg.Hub.SetFlusher(s)
 	return s, nil
 }
 
@@ -84,7 +84,7 @@ func (s *Server) Run() error {
 		)
 	}
 	s.mu.Lock()
-	s.giveUp()
+	s.releasePorts()
 	s.mu.Unlock()
 	switch {
 	case err != nil:
@@ -100,12 +100,12 @@ func (s *Server) Started() <-chan struct{} { return s.started }
 
 // Addr returns the first address with the given protocol, with the port that the system
 // chose; nil: there is none. It waits for Started.
-func (s *Server) Addr(speech Speech) net.Addr {
+func (s *Server) Addr(protocols Protocols) net.Addr {
 	<-s.started
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, l := range s.cfg.Listen {
-		if l.Speech&speech != 0 {
+		if l.Protocols&protocols != 0 {
 			return s.addrs[i]
 		}
 	}
@@ -136,21 +136,21 @@ func (s *Server) Stop() {
 	_ = s.engine.Stop(ctx) // It returns the error of ctx, which is canceled.
 }
 
-// DrainPace is how long Drain takes to disconnect everybody. 10 s: 10,000 clients then
+// DrainDuration is how long Drain takes to disconnect everybody. 10 s: 10,000 clients then
 // reconnect at a rate of 1,000 per second, and not all at the same moment.
-const DrainPace = 10 * time.Second
+const DrainDuration = 10 * time.Second
 
 // Drain accepts no new connections and tells all clients to reconnect elsewhere, a few at
 // a time at random intervals. It ends Run when all have disconnected or ctx is done.
 func (s *Server) Drain(ctx context.Context) error {
-	by := s.cfg.Now().Add(DrainPace)
+	by := s.cfg.Now().Add(DrainDuration)
 	if deadline, ok := ctx.Deadline(); ok && deadline.Add(-closeGrace).Before(by) {
 		by = deadline.Add(-closeGrace) // The last clients need a moment to disconnect.
 	}
 	s.drainBy.Store(by.UnixMilli())
 	s.draining.Store(true)
 	defer s.Stop()
-	tick := time.NewTicker(hurriedTick)
+	tick := time.NewTicker(fastTick)
 	defer tick.Stop()
 	for s.open.Load() > 0 {
 		select {
@@ -168,12 +168,12 @@ func (s *Server) Drain(ctx context.Context) error {
 const (
 	// connsPerTick keeps a tick short, and the pings that it sends few.
 	connsPerTick = 250
-	// fewestTicks lets the hub's rounds be a quarter of a second late at most.
-	fewestTicks = 4
-	mostTicks   = 40
+	// minTicks lets the hub's rounds be a quarter of a second late at most.
+	minTicks = 4
+	maxTicks = 40
 
-	// hurriedTick is how often full sockets are retried, and how often a drain disconnects some clients.
-	hurriedTick = time.Second / mostTicks
+	// fastTick is how often full sockets are retried, and how often a drain disconnects some clients.
+	fastTick = time.Second / maxTicks
 )
 
 // OnTick runs on its own goroutine. So it only wakes the loops that have connections, and does
@@ -182,19 +182,19 @@ const (
 func (s *Server) OnTick() (time.Duration, gnet.Action) {
 	s.starting.Do(s.start)
 	if s.stopping.Load() {
-		return hurriedTick, gnet.Shutdown
+		return fastTick, gnet.Shutdown
 	}
 	if !s.draining.Load() { // Otherwise Drain does it.
 		s.tickLoops()
 	}
 	if s.tickHub() {
-		return hurriedTick, gnet.None
+		return fastTick, gnet.None
 	}
 	return time.Second / time.Duration(s.ticksPerSecond()), gnet.None
 }
 
 func (s *Server) ticksPerSecond() int {
-	return min(max(s.Connections()/connsPerTick, fewestTicks), mostTicks)
+	return min(max(s.Connections()/connsPerTick, minTicks), maxTicks)
 }
 
 func (s *Server) tickLoops() {
@@ -207,20 +207,20 @@ func (s *Server) tickLoops() {
 }
 
 func (s *Server) tickHub() (more bool) {
-	defer s.caught()
+	defer s.recoverPanic()
 	return s.cfg.Hub.Tick(s.cfg.Now())
 }
 
-// caught is deferred. It recovers from a panic that belongs to no connection.
-func (s *Server) caught() {
+// recoverPanic is deferred. It recovers from a panic that belongs to no connection.
+func (s *Server) recoverPanic() {
 	if r := recover(); r != nil {
-		s.panicked(r)
+		s.logPanic(r)
 	}
 }
 
-// panicked logs and counts a panic. It logs only the type of the panic's value, because
+// logPanic logs and counts a panic. It logs only the type of the panic's value, because
 // the value may contain a part of a message.
-func (s *Server) panicked(r any) {
+func (s *Server) logPanic(r any) {
 	s.cfg.Log.Error("the gateway recovered from a panic", "panic", fmt.Sprintf("%T", r), "stack", string(debug.Stack()))
 	s.metrics.panics.Inc()
 }
@@ -237,7 +237,7 @@ func (s *Server) OnBoot(e gnet.Engine) gnet.Action {
 func (s *Server) start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.giveUp()
+	s.releasePorts()
 	close(s.started)
 }
 
@@ -270,7 +270,7 @@ func (s *Server) loopOf(of gnet.EventLoop) *loop {
 func (s *Server) OnOpen(g gnet.Conn) (_ []byte, action gnet.Action) {
 	defer func() {
 		if r := recover(); r != nil {
-			s.panicked(r)
+			s.logPanic(r)
 			action = gnet.Close
 		}
 	}()
@@ -285,22 +285,22 @@ func (s *Server) OnOpen(g gnet.Conn) (_ []byte, action gnet.Action) {
 		s.metrics.overCap.WithLabelValues(reason).Inc()
 		return nil, gnet.Close
 	}
-	returning, _ := g.Context().(*returning)
+	returning, _ := g.Context().(*upgradeHandoff)
 	c := &conn{
 		gnet: g, loop: l, address: address, proxied: proxied,
-		exposed:  s.cfg.TLS == nil && !s.cfg.Insecure && !proxied && !s.cfg.here(peer),
+		insecure: s.cfg.TLS == nil && !s.cfg.Insecure && !proxied && !s.cfg.isLocal(peer),
 		accepted: now.UnixMilli(), closeBy: now.Add(s.cfg.HandshakeTimeout).UnixMilli(),
 	}
-	c.unauthenticated = l.unauthenticated.Enter(c, address)
+	c.unauthenticated = l.unauthenticated.Add(c, address)
 	g.SetContext(c) // From here on, OnClose reverts the counters.
 	l.add(c)
 	s.metrics.connections.Inc()
 	s.metrics.accepted.Inc()
 	switch {
 	case returning != nil:
-		return nil, c.comeBack(returning)
+		return nil, c.resumeUpgrade(returning)
 	case !proxied:
-		c.begin()
+		c.startProtocol()
 	}
 	return nil, gnet.None
 }
@@ -311,11 +311,11 @@ func (s *Server) OnClose(g gnet.Conn, _ error) gnet.Action {
 	if !ok {
 		return gnet.None // OnOpen did not accept it.
 	}
-	defer s.caught()
-	if h, ok := c.shaking(); ok {
-		h.abandon()
+	defer s.recoverPanic()
+	if h, ok := c.pendingHandshake(); ok {
+		h.abort()
 	}
-	c.phase = dead
+	c.phase = phaseClosed
 	if c.session != nil {
 		defer c.session.Closed() // Deferred, so that a panic below cannot keep the session open.
 	}
@@ -333,7 +333,7 @@ func (s *Server) OnTraffic(g gnet.Conn) gnet.Action {
 	if !ok {
 		return gnet.Close
 	}
-	return c.traffic()
+	return c.onTraffic()
 }
 
 var _ session.Flusher = (*Server)(nil)

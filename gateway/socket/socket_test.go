@@ -15,7 +15,7 @@ import (
 )
 
 func TestHandshake(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.Origins = []string{"https://good.example"} })
+	fx := newFixture(t, func(c *Config) { c.Origins = []string{"https://good.example"} })
 	header := func(h string) string { return request + h + "\r\n\r\n" }
 	for name, c := range map[string]struct {
 		request string
@@ -32,14 +32,14 @@ func TestHandshake(t *testing.T) {
 		"a header without end": {request + "X: " + strings.Repeat("x", wire.MaxHeaderBytes), 431},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := w.dial()
+			r := fx.dial()
 			r.t = t
 			r.write([]byte(c.request))
 			if status := r.response(); status != c.status {
 				t.Errorf("the status is %d, want %d", status, c.status)
 			}
 			if c.status != 101 {
-				w.shift.Add(-int64(time.Minute)) // It ends at once, not when its time is over.
+				fx.shift.Add(-int64(time.Minute)) // It ends at once, not when its time is over.
 				r.ends()
 			}
 		})
@@ -47,10 +47,10 @@ func TestHandshake(t *testing.T) {
 }
 
 func TestBytes(t *testing.T) {
-	w := newWorld(t)
+	fx := newFixture(t)
 	connect := frame(wire.Text, `{"id":1,"connect":{"token":"ann"}}`)
 	t.Run("frames that come with the handshake are not lost", func(t *testing.T) {
-		r := w.dial()
+		r := fx.dial()
 		r.write(append([]byte(request+"\r\n"), connect...))
 		r.response()
 		if _, b := r.frame(); !bytes.Contains(b, []byte(`"connect"`)) {
@@ -58,7 +58,7 @@ func TestBytes(t *testing.T) {
 		}
 	})
 	t.Run("data may arrive byte by byte", func(t *testing.T) {
-		r := w.dial()
+		r := fx.dial()
 		for _, b := range append([]byte(request+"\r\n"), connect...) {
 			r.write([]byte{b})
 		}
@@ -68,7 +68,7 @@ func TestBytes(t *testing.T) {
 		}
 	})
 	t.Run("fragments make a message, with a ping in between", func(t *testing.T) {
-		r := w.upgrade()
+		r := fx.upgrade()
 		first, second := frame(wire.Text, `{"id":1,"connect":`), frame(wire.Continuation, `{"token":"ann"}}`)
 		first[0] &^= 0x80
 		r.write(bytes.Join([][]byte{first, frame(wire.Ping, "hello"), second}, nil))
@@ -80,7 +80,7 @@ func TestBytes(t *testing.T) {
 		}
 	})
 	t.Run("many commands in many frames are answered in order", func(t *testing.T) {
-		r := w.welcome("ann", "")
+		r := fx.welcome("ann", "")
 		var all []byte
 		for i := range 2000 {
 			all = append(all, frame(wire.Text, fmt.Sprintf(`{"id":%d,"ping":{}}`, i+1))...)
@@ -93,7 +93,7 @@ func TestBytes(t *testing.T) {
 		}
 	})
 	t.Run("a client that closes is answered", func(t *testing.T) {
-		r := w.welcome("ann", "")
+		r := fx.welcome("ann", "")
 		r.write(frame(wire.Close, "\x03\xe8"))
 		if code := r.closing(); code != 1000 {
 			t.Errorf("the answer is %d, want 1000", code)
@@ -103,9 +103,9 @@ func TestBytes(t *testing.T) {
 }
 
 func TestBadFrames(t *testing.T) {
-	w := newWorld(t)
-	session.PingEvery.Set(&w.policy, time.Hour) // The clock is moved, and no client must be pinged.
-	good := w.welcome("good", "")
+	fx := newFixture(t)
+	session.PingEvery.Set(&fx.policy, time.Hour) // The clock is moved, and no client must be pinged.
+	good := fx.welcome("good", "")
 	unmasked := wire.AppendFrame(nil, wire.Text, []byte(`{}`))
 	reserved := frame(wire.Text, `{}`)
 	reserved[0] |= 0x40
@@ -136,19 +136,19 @@ func TestBadFrames(t *testing.T) {
 		"an invalid token to refresh":    {frame(wire.Text, `{"id":2,"refresh":{"token":"other"}}`), 3500},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := w.welcome("bad", "")
+			r := fx.welcome("bad", "")
 			r.t = t
 			r.write(c.bytes)
 			if code := r.closing(); code != c.code {
 				t.Errorf("the close code is %d, want %d", code, c.code)
 			}
-			w.shift.Add(-int64(time.Minute))              // The end does not wait for closeGrace,
+			fx.shift.Add(-int64(time.Minute))             // The end does not wait for closeGrace,
 			_, _ = r.Write(frame(wire.Close, "\x03\xe8")) // but for the client's answer, if at all.
 			r.ends()
 		})
 	}
 	t.Run("before connect, too large a message is terminal", func(t *testing.T) {
-		r := w.upgrade()
+		r := fx.upgrade()
 		r.write(huge)
 		if code := r.closing(); code != 4500 {
 			t.Errorf("the close code is %d, want 4500", code)
@@ -161,65 +161,65 @@ func TestBadFrames(t *testing.T) {
 }
 
 func TestSilence(t *testing.T) {
-	w := newWorld(t)
-	silent, upgraded := w.dial(), w.upgrade()
-	half := w.dial()
+	fx := newFixture(t)
+	silent, upgraded := fx.dial(), fx.upgrade()
+	half := fx.dial()
 	half.write([]byte(request))
-	w.shift.Add(int64(defaultHandshakeTimeout))
+	fx.shift.Add(int64(defaultHandshakeTimeout))
 	if code := upgraded.closing(); code != 3502 {
 		t.Errorf("a client that never connected is closed with %d, want 3502", code)
 	}
 	silent.ends()
 	half.ends()
-	if n := w.count("handshakes_timed_out_total"); n != 2 {
+	if n := fx.count("handshakes_timed_out_total"); n != 2 {
 		t.Errorf("%v handshakes timed out, want 2", n)
 	}
 }
 
 func TestSlowReader(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.SendBufferBytes = 8 << 10 })
-	session.OutQueueBytes.Set(&w.policy, 64<<10)
-	session.PingEvery.Set(&w.policy, time.Hour)
+	fx := newFixture(t, func(c *Config) { c.SendBufferBytes = 8 << 10 })
+	session.OutQueueBytes.Set(&fx.policy, 64<<10)
+	session.PingEvery.Set(&fx.policy, time.Hour)
 	ref := entity.Conversation(1, 5)
-	w.log(ref, "slow", "fast")
+	fx.log(ref, "slow", "fast")
 	sub := `,"subs":{"c:5":{"recover":true,"epoch":"e1","offset":0}}`
-	slow, fast := w.welcome("slow", sub), w.welcome("fast", sub)
+	slow, fast := fx.welcome("slow", sub), fx.welcome("fast", sub)
 	if err := slow.Conn.(*net.TCPConn).SetReadBuffer(4 << 10); err != nil {
 		t.Fatal(err)
 	}
 	const most, size = 1000, 10 << 10
 	sent := 0
-	for ; w.server.Connections() == 2 && sent < most; sent++ { // No matter how long it takes.
-		w.say(ref, strings.Repeat("x", size))
-		fast.patient()
+	for ; fx.server.Connections() == 2 && sent < most; sent++ { // No matter how long it takes.
+		fx.say(ref, strings.Repeat("x", size))
+		fast.resetDeadline()
 		for {
 			if _, b := fast.frame(); bytes.Contains(b, fmt.Appendf(nil, `"offset":%d}`, sent+1)) {
 				break
 			}
 		}
 	}
-	if n := w.count("writes_stalled_total"); n == 0 {
+	if n := fx.count("writes_stalled_total"); n == 0 {
 		t.Error("no write stalled: the test tests nothing")
 	}
 	slow.ends()
-	if n := w.server.Connections(); n != 1 {
+	if n := fx.server.Connections(); n != 1 {
 		t.Errorf("%d connections are open after %d messages, want only that of the fast client", n, sent)
 	}
 }
 
 func TestConnectionCap(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.MaxConnections = 2 })
-	w.welcome("ann", "")
-	b := w.welcome("bob", "")
-	w.dial().ends()
-	if n := w.count("connections_refused_total"); n != 1 {
+	fx := newFixture(t, func(c *Config) { c.MaxConnections = 2 })
+	fx.welcome("ann", "")
+	b := fx.welcome("bob", "")
+	fx.dial().ends()
+	if n := fx.count("connections_refused_total"); n != 1 {
 		t.Errorf("%v connections were refused, want 1", n)
 	}
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
 	for { // Until the server has noticed.
-		r := w.dial()
+		r := fx.dial()
 		if _, err := r.Write([]byte(request + "\r\n")); err != nil {
 			continue
 		}
@@ -245,36 +245,36 @@ func TestConfig(t *testing.T) {
 
 func TestRun(t *testing.T) {
 	t.Run("an engine that stops unexpectedly is an error", func(t *testing.T) {
-		w := newWorld(t)
-		w.welcome("ann", "")
+		fx := newFixture(t)
+		fx.welcome("ann", "")
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
-		_ = w.server.engine.Stop(ctx) // As gnet does when there are too many open files.
-		if err := <-w.ended; err == nil {
+		_ = fx.server.engine.Stop(ctx) // As gnet does when there are too many open files.
+		if err := <-fx.ended; err == nil {
 			t.Error("Run returned nil")
 		}
-		w.ended <- nil
+		fx.ended <- nil
 	})
 	t.Run("an address that is taken is an error", func(t *testing.T) {
-		w := newWorld(t)
+		fx := newFixture(t)
 		taken, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer func() { _ = taken.Close() }() // Nothing was sent.
-		s, err := New(Config{Hub: w.hub, Listen: []Listener{{taken.Addr().String(), WebSocket}}})
+		s, err := New(Config{Hub: fx.hub, Listen: []Listener{{taken.Addr().String(), WebSocket}}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if err := s.Run(); err == nil {
 			t.Error("Run returned nil")
 		}
-		w.hub.FlushBy(w.server)
+		fx.hub.SetFlusher(fx.server)
 	})
 	t.Run("servers that share an address both get connections", func(t *testing.T) {
-		a := newWorld(t, func(c *Config) { c.Shared = true })
-		b := newWorld(t, func(c *Config) { c.Listen, c.Shared = []Listener{{a.addr(), WebSocket}}, true })
-		until(t, "a connection at each", func() bool {
+		a := newFixture(t, func(c *Config) { c.Shared = true })
+		b := newFixture(t, func(c *Config) { c.Listen, c.Shared = []Listener{{a.addr(), WebSocket}}, true })
+		waitFor(t, "a connection at each", func() bool {
 			conn, err := net.Dial("tcp", a.addr())
 			if err != nil {
 				t.Fatal(err)
@@ -284,8 +284,8 @@ func TestRun(t *testing.T) {
 		})
 	})
 	t.Run("two addresses are two listeners", func(t *testing.T) {
-		w := newWorld(t, func(c *Config) { c.Listen = []Listener{{"127.0.0.1:0", WebSocket}, {"127.0.0.2:0", HTTP}} })
-		c, err := net.Dial("tcp", w.server.Addr(HTTP).String())
+		fx := newFixture(t, func(c *Config) { c.Listen = []Listener{{"127.0.0.1:0", WebSocket}, {"127.0.0.2:0", HTTP}} })
+		c, err := net.Dial("tcp", fx.server.Addr(HTTP).String())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -294,14 +294,14 @@ func TestRun(t *testing.T) {
 }
 
 func TestDrain(t *testing.T) {
-	w := newWorld(t)
-	var all []*raw
+	fx := newFixture(t)
+	var all []*rawClient
 	for i := range 20 {
-		all = append(all, w.welcome(fmt.Sprint("user", i), ""))
+		all = append(all, fx.welcome(fmt.Sprint("user", i), ""))
 	}
-	silent := w.upgrade()
+	silent := fx.upgrade()
 	drained := make(chan error)
-	go func() { drained <- w.server.Drain(drainContext(t)) }()
+	go func() { drained <- fx.server.Drain(drainContext(t)) }()
 	for _, r := range all {
 		if code := r.closing(); code != 3001 {
 			t.Errorf("the close code is %d, want 3001", code)
@@ -316,8 +316,8 @@ func TestDrain(t *testing.T) {
 	if err := <-drained; err != nil {
 		t.Error(err)
 	}
-	if err := <-w.ended; err != nil {
+	if err := <-fx.ended; err != nil {
 		t.Error(err)
 	}
-	w.ended <- nil
+	fx.ended <- nil
 }

@@ -23,18 +23,18 @@ import (
 func rawTCP(c *Config) { c.Listen = append(c.Listen, Listener{"127.0.0.1:0", Stream}) }
 
 // stream connects over raw TCP.
-func (w *world) stream() *raw {
-	w.t.Helper()
-	return w.dialAt(w.server.Addr(Stream))
+func (fx *fixture) stream() *rawClient {
+	fx.t.Helper()
+	return fx.dialAt(fx.server.Addr(Stream))
 }
 
 // welcomeStream connects as a user over raw TCP, with what they want to recover.
-func (w *world) welcomeStream(user string, subs map[string]*protocol.SubscribeRequest) *raw {
-	w.t.Helper()
-	r := w.stream()
+func (fx *fixture) welcomeStream(user string, subs map[string]*protocol.SubscribeRequest) *rawClient {
+	fx.t.Helper()
+	r := fx.stream()
 	r.command(&protocol.Command{Id: 1, Connect: &protocol.ConnectRequest{Token: user, Subs: subs}})
 	if reply := r.reply(); reply.Id != 1 || reply.Connect == nil {
-		w.t.Fatalf("connecting was answered with %v", reply)
+		fx.t.Fatalf("connecting was answered with %v", reply)
 	}
 	return r
 }
@@ -59,13 +59,13 @@ func pingOf(id uint32) *protocol.Command {
 	return &protocol.Command{Id: id, Ping: &protocol.PingRequest{}}
 }
 
-func (r *raw) command(all ...*protocol.Command) {
+func (r *rawClient) command(all ...*protocol.Command) {
 	r.t.Helper()
 	r.write(encoded(all...))
 }
 
 // reply reads one frame from the server over raw TCP. An empty reply is a ping.
-func (r *raw) reply() *protocol.Reply {
+func (r *rawClient) reply() *protocol.Reply {
 	r.t.Helper()
 	reply, err := r.tryReply()
 	if err != nil {
@@ -74,7 +74,7 @@ func (r *raw) reply() *protocol.Reply {
 	return reply
 }
 
-func (r *raw) tryReply() (*protocol.Reply, error) {
+func (r *rawClient) tryReply() (*protocol.Reply, error) {
 	size, err := binary.ReadUvarint(r.in)
 	if err != nil {
 		return nil, err
@@ -87,9 +87,9 @@ func (r *raw) tryReply() (*protocol.Reply, error) {
 	return reply, reply.UnmarshalVT(b)
 }
 
-// farewell reads until the disconnect push, which must be the last frame before the end
+// readDisconnect reads until the disconnect push, which must be the last frame before the end
 // of the stream. It returns its code.
-func (r *raw) farewell() uint32 {
+func (r *rawClient) readDisconnect() uint32 {
 	r.t.Helper()
 	for {
 		reply, err := r.tryReply()
@@ -109,9 +109,9 @@ func (r *raw) farewell() uint32 {
 }
 
 func TestStreamBytes(t *testing.T) {
-	w := newWorld(t, rawTCP)
+	fx := newFixture(t, rawTCP)
 	t.Run("data may arrive byte by byte", func(t *testing.T) {
-		r := w.stream()
+		r := fx.stream()
 		for _, b := range encoded(connectAs("ann"), pingOf(2)) {
 			r.write([]byte{b})
 		}
@@ -127,7 +127,7 @@ func TestStreamBytes(t *testing.T) {
 		for i := range 50 {
 			all = append(all, pingOf(uint32(i+2)))
 		}
-		r := w.stream()
+		r := fx.stream()
 		r.command(all...)
 		for id := range uint32(51) {
 			if reply := r.reply(); reply.Id != id+1 {
@@ -136,7 +136,7 @@ func TestStreamBytes(t *testing.T) {
 		}
 	})
 	t.Run("64 KiB are accepted, in one piece or in several", func(t *testing.T) {
-		r := w.welcomeStream("cat", nil)
+		r := fx.welcomeStream("cat", nil)
 		rest := encoded(&protocol.Command{Id: 2, Rpc: &protocol.RPCRequest{Method: "No.Such", Data: make([]byte, wire.MaxMessageBytes-100)}}, pingOf(3))
 		for len(rest) > 0 {
 			n := min(1000, len(rest))
@@ -150,23 +150,23 @@ func TestStreamBytes(t *testing.T) {
 		}
 	})
 	t.Run("a client that hangs up is gone", func(t *testing.T) {
-		before := w.server.Connections()
-		r := w.welcomeStream("dan", nil)
+		before := fx.server.Connections()
+		r := fx.welcomeStream("dan", nil)
 		if err := r.Close(); err != nil {
 			t.Fatal(err)
 		}
-		until(t, "the end of the connection", func() bool { return w.server.Connections() == before })
+		waitFor(t, "the end of the connection", func() bool { return fx.server.Connections() == before })
 	})
 }
 
 func TestStreamPings(t *testing.T) {
-	w := newWorld(t, rawTCP)
-	session.PingEvery.Set(&w.policy, 10*time.Minute)
-	session.PongTimeout.Set(&w.policy, time.Minute) // Tokens live for an hour.
-	r := w.welcomeStream("ann", nil)
-	ping := func(r *raw) {
+	fx := newFixture(t, rawTCP)
+	session.PingEvery.Set(&fx.policy, 10*time.Minute)
+	session.PongTimeout.Set(&fx.policy, time.Minute) // Tokens live for an hour.
+	r := fx.welcomeStream("ann", nil)
+	ping := func(r *rawClient) {
 		t.Helper()
-		w.shift.Add(int64(session.PingEvery.Of(&w.policy)))
+		fx.shift.Add(int64(session.PingEvery.Of(&fx.policy)))
 		if b, err := r.in.ReadByte(); err != nil || b != 0 {
 			t.Fatalf("a ping is %x, %v, want 00", b, err)
 		}
@@ -182,17 +182,17 @@ func TestStreamPings(t *testing.T) {
 		}
 	}
 	ping(r)
-	w.shift.Add(int64(session.PongTimeout.Of(&w.policy)))
-	if code := r.farewell(); code != 3012 {
+	fx.shift.Add(int64(session.PongTimeout.Of(&fx.policy)))
+	if code := r.readDisconnect(); code != 3012 {
 		t.Errorf("a client that does not answer is closed with %d, want 3012", code)
 	}
 }
 
 func TestBadStreams(t *testing.T) {
-	w := newWorld(t, rawTCP)
-	session.PingEvery.Set(&w.policy, time.Hour)
-	good := w.welcomeStream("good", nil)
-	tooLarge := binary.AppendUvarint(nil, wire.MaxSkimmedBytes+1)
+	fx := newFixture(t, rawTCP)
+	session.PingEvery.Set(&fx.policy, time.Hour)
+	good := fx.welcomeStream("good", nil)
+	tooLarge := binary.AppendUvarint(nil, wire.MaxSkippedBytes+1)
 	overlong := []byte{0x80, 0}
 	for name, c := range map[string]struct {
 		bytes         []byte
@@ -210,46 +210,46 @@ func TestBadStreams(t *testing.T) {
 		"a message to the server": {encoded(&protocol.Command{Send: &protocol.SendRequest{}}), 3501, 3508},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := w.stream()
+			r := fx.stream()
 			r.t = t
 			r.write(c.bytes)
-			if code := r.farewell(); code != c.before {
+			if code := r.readDisconnect(); code != c.before {
 				t.Errorf("before connecting the code is %d, want %d", code, c.before)
 			}
-			r = w.welcomeStream("bad", nil)
+			r = fx.welcomeStream("bad", nil)
 			r.t = t
 			r.write(c.bytes)
-			if code := r.farewell(); code != c.after {
+			if code := r.readDisconnect(); code != c.after {
 				t.Errorf("after connecting the code is %d, want %d", code, c.after)
 			}
 		})
 	}
 	t.Run("the first frame is connect", func(t *testing.T) {
 		for _, first := range [][]byte{encoded(pingOf(1)), {0}, encoded(&protocol.Command{Id: 1, Rpc: &protocol.RPCRequest{Method: "Messages.Send"}})} {
-			r := w.stream()
+			r := fx.stream()
 			r.write(first)
-			if code := r.farewell(); code != 3501 {
+			if code := r.readDisconnect(); code != 3501 {
 				t.Errorf("the code is %d, want 3501", code)
 			}
 		}
 	})
 	t.Run("too many unsolicited pongs end the connection", func(t *testing.T) {
-		w := newWorld(t, rawTCP)
-		ratelimit.RequestsPerMinute.Set(&w.policy, 60)
-		ratelimit.RequestBurst.Set(&w.policy, 3)
-		r := w.welcomeStream("eager", nil)
+		fx := newFixture(t, rawTCP)
+		ratelimit.RequestsPerMinute.Set(&fx.policy, 60)
+		ratelimit.RequestBurst.Set(&fx.policy, 3)
+		r := fx.welcomeStream("eager", nil)
 		r.write(make([]byte, 64<<10))
-		if code := r.farewell(); code != 3509 {
+		if code := r.readDisconnect(); code != 3509 {
 			t.Errorf("the code is %d, want 3509", code)
 		}
 	})
 	t.Run("an invalid token", func(t *testing.T) {
-		r := w.stream()
+		r := fx.stream()
 		r.command(connectAs(""))
 		if reply := r.reply(); reply.Error.GetCode() != 101 {
 			t.Errorf("got %v, want error 101", reply)
 		}
-		if code := r.farewell(); code != 3500 {
+		if code := r.readDisconnect(); code != 3500 {
 			t.Errorf("the code is %d, want 3500", code)
 		}
 	})
@@ -260,117 +260,117 @@ func TestBadStreams(t *testing.T) {
 }
 
 func TestAConnectionIsClosedAfterItsDisconnect(t *testing.T) {
-	w := newWorld(t, rawTCP)
-	r := w.welcomeStream("ann", nil)
+	fx := newFixture(t, rawTCP)
+	r := fx.welcomeStream("ann", nil)
 	r.command(pingOf(0))
-	if code := r.farewell(); code != 3501 {
+	if code := r.readDisconnect(); code != 3501 {
 		t.Errorf("the code is %d, want 3501", code)
 	}
-	if n := w.server.Connections(); n != 1 {
+	if n := fx.server.Connections(); n != 1 {
 		t.Fatalf("%d connections are open, want the one whose client has not hung up yet", n)
 	}
 	r.command(pingOf(1)) // The client has not noticed the disconnect.
-	w.shift.Add(int64(closeGrace))
-	until(t, "the end of the connection", func() bool { return w.server.Connections() == 0 })
+	fx.shift.Add(int64(closeGrace))
+	waitFor(t, "the end of the connection", func() bool { return fx.server.Connections() == 0 })
 }
 
 func TestStreamSilence(t *testing.T) {
-	w := newWorld(t, rawTCP)
-	silent, half := w.stream(), w.stream()
+	fx := newFixture(t, rawTCP)
+	silent, half := fx.stream(), fx.stream()
 	half.write(encoded(connectAs("ann"))[:3])
-	until(t, "both", func() bool { return w.server.Connections() == 2 })
-	w.shift.Add(int64(5 * time.Second))
-	for _, r := range []*raw{silent, half} {
-		if code := r.farewell(); code != 3502 {
+	waitFor(t, "both", func() bool { return fx.server.Connections() == 2 })
+	fx.shift.Add(int64(5 * time.Second))
+	for _, r := range []*rawClient{silent, half} {
+		if code := r.readDisconnect(); code != 3502 {
 			t.Errorf("a client that never connected is closed with %d, want 3502", code)
 		}
 	}
 }
 
 func TestSlowStream(t *testing.T) {
-	w := newWorld(t, rawTCP, func(c *Config) { c.SendBufferBytes = 8 << 10 })
-	session.OutQueueBytes.Set(&w.policy, 64<<10)
-	session.PingEvery.Set(&w.policy, time.Hour)
+	fx := newFixture(t, rawTCP, func(c *Config) { c.SendBufferBytes = 8 << 10 })
+	session.OutQueueBytes.Set(&fx.policy, 64<<10)
+	session.PingEvery.Set(&fx.policy, time.Hour)
 	ref := entity.Conversation(1, 5)
-	w.log(ref, "slow", "fast")
+	fx.log(ref, "slow", "fast")
 	subs := map[string]*protocol.SubscribeRequest{"c:5": {Recover: true, Epoch: "e1"}}
-	slow, fast := w.welcomeStream("slow", subs), w.welcomeStream("fast", subs)
+	slow, fast := fx.welcomeStream("slow", subs), fx.welcomeStream("fast", subs)
 	if err := slow.Conn.(*net.TCPConn).SetReadBuffer(4 << 10); err != nil {
 		t.Fatal(err)
 	}
 	const most, size = 1000, 10 << 10
 	sent := uint64(0)
-	for ; w.server.Connections() == 2 && sent < most; sent++ { // However long it takes.
-		w.say(ref, strings.Repeat("x", size))
-		fast.patient()
+	for ; fx.server.Connections() == 2 && sent < most; sent++ { // However long it takes.
+		fx.say(ref, strings.Repeat("x", size))
+		fast.resetDeadline()
 		for {
 			if p := fast.reply().Push; p.GetChannel() == "c:5" && p.Pub.GetOffset() == sent+1 {
 				break
 			}
 		}
 	}
-	if n := w.count("writes_stalled_total"); n == 0 {
+	if n := fx.count("writes_stalled_total"); n == 0 {
 		t.Error("no write stalled: the test tests nothing")
 	}
 	slow.ends()
-	if n := w.server.Connections(); n != 1 {
+	if n := fx.server.Connections(); n != 1 {
 		t.Errorf("%d connections are open after %d messages, want only that of the fast client", n, sent)
 	}
 }
 
 func TestWebSocketsAndTCPShareTheirLimits(t *testing.T) {
 	t.Run("in all", func(t *testing.T) {
-		w := newWorld(t, rawTCP, func(c *Config) { c.MaxConnections = 2 })
-		w.welcome("ann", "")
-		w.welcomeStream("bob", nil)
-		w.stream().ends()
-		w.dial().ends()
-		if n := w.count("connections_refused_total"); n != 2 {
+		fx := newFixture(t, rawTCP, func(c *Config) { c.MaxConnections = 2 })
+		fx.welcome("ann", "")
+		fx.welcomeStream("bob", nil)
+		fx.stream().ends()
+		fx.dial().ends()
+		if n := fx.count("connections_refused_total"); n != 2 {
 			t.Errorf("%v connections were refused, want 2", n)
 		}
 	})
 	t.Run("of one address", func(t *testing.T) {
-		w := newWorld(t, rawTCP, func(c *Config) { c.MaxPerAddress, c.addressOf = 2, ratelimit.AddressOf })
-		w.welcome("ann", "")
-		w.welcomeStream("bob", nil)
-		w.stream().ends()
-		w.dial().ends()
+		fx := newFixture(t, rawTCP, func(c *Config) { c.MaxPerAddress, c.addressOf = 2, ratelimit.AddressOf })
+		fx.welcome("ann", "")
+		fx.welcomeStream("bob", nil)
+		fx.stream().ends()
+		fx.dial().ends()
 	})
 	t.Run("unauthenticated connections", func(t *testing.T) {
-		w := newWorld(t, rawTCP, func(c *Config) { c.MaxUnauthenticated, c.Loops = 2, 1 })
+		fx := newFixture(t, rawTCP, func(c *Config) { c.MaxUnauthenticated, c.Loops = 2, 1 })
 		for i := range 4 {
-			w.welcomeStream(fmt.Sprint("user", i), nil) // Authenticated connections do not count.
+			fx.welcomeStream(fmt.Sprint("user", i), nil) // Authenticated connections do not count.
 		}
-		first := w.upgrade()
-		until(t, "one unauthenticated connection", func() bool { return w.server.unauthenticated.Load() == 1 })
-		second := w.stream()
-		until(t, "two unauthenticated connections", func() bool { return w.server.unauthenticated.Load() == 2 })
-		w.stream()
+		first := fx.upgrade()
+		waitFor(t, "one unauthenticated connection", func() bool { return fx.server.unauthenticated.Load() == 1 })
+		second := fx.stream()
+		waitFor(t, "two unauthenticated connections", func() bool { return fx.server.unauthenticated.Load() == 2 })
+		fx.stream()
 		first.ends()
 		second.command(connectAs("ann"))
 		if reply := second.reply(); reply.Connect == nil {
 			t.Errorf("got %v", reply)
 		}
-		w.welcomeStream("bob", nil)
+		fx.welcomeStream("bob", nil)
 	})
 	t.Run("the bytes of unauthenticated connections", func(t *testing.T) {
-		w := newWorld(t, rawTCP, func(c *Config) { c.MaxUnauthenticatedBytes = 10 << 10 })
+		fx := newFixture(t, rawTCP, func(c *Config) { c.MaxUnauthenticatedBytes = 10 << 10 })
 		long := connectAs("ann")
-		long.Connect.Data = fmt.Appendf(nil, `{"app":%q}`, strings.Repeat("x", crowdedBytes))
-		hoarder := w.stream()
+		long.Connect.Data = fmt.Appendf(nil, `{"app":%q}`, strings.Repeat("x", maxBytesUnderPressure))
+		hoarder := fx.stream()
 		hoarder.write(append(binary.AppendUvarint(nil, 20<<10), make([]byte, 15<<10)...))
-		until(t, "the bytes of the incomplete message", func() bool { return w.server.unauthenticatedBytes.Load() > 10<<10 })
-		w.welcomeStream("small", nil)
-		refused := w.stream()
+		waitFor(t, "the bytes of the incomplete message", func() bool { return fx.server.unauthenticatedBytes.Load() > 10<<10 })
+		fx.welcomeStream("small", nil)
+		refused := fx.stream()
 		refused.command(long)
-		if code := refused.farewell(); code != 4010 {
+		if code := refused.readDisconnect(); code != 4010 {
 			t.Errorf("the code is %d, want 4010", code)
 		}
 		if err := hoarder.Close(); err != nil {
 			t.Fatal(err)
 		}
-		until(t, "an empty budget", func() bool { return w.server.unauthenticatedBytes.Load() == 0 })
-		again := w.stream()
+		waitFor(t, "an empty budget", func() bool { return fx.server.unauthenticatedBytes.Load() == 0 })
+		again := fx.stream()
 		again.command(long)
 		if reply := again.reply(); reply.Connect == nil {
 			t.Errorf("when there is room again, got %v", reply)
@@ -380,12 +380,12 @@ func TestWebSocketsAndTCPShareTheirLimits(t *testing.T) {
 
 func TestEachLoopListensAtAllAddresses(t *testing.T) {
 	const loops = 2
-	w := newWorld(t, rawTCP, func(c *Config) { c.Loops = loops })
+	fx := newFixture(t, rawTCP, func(c *Config) { c.Loops = loops })
 	table, err := os.ReadFile("/proc/net/tcp")
 	if err != nil {
 		t.Skip("there is no /proc here")
 	}
-	for _, addr := range []net.Addr{w.server.Addr(WebSocket), w.server.Addr(Stream)} {
+	for _, addr := range []net.Addr{fx.server.Addr(WebSocket), fx.server.Addr(Stream)} {
 		if n := strings.Count(string(table), fmt.Sprintf("0100007F:%04X 00000000:0000 0A", addr.(*net.TCPAddr).Port)); n != loops {
 			t.Errorf("%d sockets listen at %v, want one for each of %d loops", n, addr, loops)
 		}
@@ -401,9 +401,9 @@ func TestAListenerIsFoundByAnySpellingOfItsAddress(t *testing.T) {
 		} else if err := ln.Close(); err != nil {
 			t.Fatal(err)
 		}
-		w := newWorld(t, func(c *Config) { c.Listen = []Listener{{listen, WebSocket}, {listen, Stream}} })
+		fx := newFixture(t, func(c *Config) { c.Listen = []Listener{{listen, WebSocket}, {listen, Stream}} })
 		port := func(addr net.Addr) string { return fmt.Sprint(addr.(*net.TCPAddr).Port) }
-		c, err := net.Dial("tcp", net.JoinHostPort(dial, port(w.server.Addr(Stream))))
+		c, err := net.Dial("tcp", net.JoinHostPort(dial, port(fx.server.Addr(Stream))))
 		if err != nil {
 			t.Errorf("%s: %v", listen, err)
 			continue
@@ -416,7 +416,7 @@ func TestAListenerIsFoundByAnySpellingOfItsAddress(t *testing.T) {
 			t.Errorf("%s answers with %q, %v, want one frame", listen, b, err)
 		}
 		_ = c.Close() // The server has sent everything.
-		ws, err := net.Dial("tcp", net.JoinHostPort(dial, port(w.server.Addr(WebSocket))))
+		ws, err := net.Dial("tcp", net.JoinHostPort(dial, port(fx.server.Addr(WebSocket))))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -432,17 +432,17 @@ func TestAListenerIsFoundByAnySpellingOfItsAddress(t *testing.T) {
 }
 
 func TestDrainOfStreams(t *testing.T) {
-	w := newWorld(t, rawTCP)
-	var all []*raw
+	fx := newFixture(t, rawTCP)
+	var all []*rawClient
 	for i := range 20 {
-		all = append(all, w.welcomeStream(fmt.Sprint("user", i), nil))
+		all = append(all, fx.welcomeStream(fmt.Sprint("user", i), nil))
 	}
-	all = append(all, w.stream())
-	until(t, "everybody", func() bool { return w.server.Connections() == len(all) })
+	all = append(all, fx.stream())
+	waitFor(t, "everybody", func() bool { return fx.server.Connections() == len(all) })
 	drained := make(chan error)
-	go func() { drained <- w.server.Drain(drainContext(t)) }()
+	go func() { drained <- fx.server.Drain(drainContext(t)) }()
 	for _, r := range all {
-		if code := r.farewell(); code != 3001 {
+		if code := r.readDisconnect(); code != 3001 {
 			t.Errorf("the code is %d, want 3001", code)
 		}
 		if err := r.Close(); err != nil {
@@ -452,8 +452,8 @@ func TestDrainOfStreams(t *testing.T) {
 	if err := <-drained; err != nil {
 		t.Error(err)
 	}
-	if err := <-w.ended; err != nil {
+	if err := <-fx.ended; err != nil {
 		t.Error(err)
 	}
-	w.ended <- nil
+	fx.ended <- nil
 }

@@ -8,10 +8,10 @@ import (
 	"kith/gateway/wire"
 )
 
-// A secure is the TLS state of a connection.
-type secure struct {
+// A tlsState is the TLS state of a connection.
+type tlsState struct {
 	*tlsloop.Conn
-	left []byte // decrypted bytes of an incomplete message
+	partial []byte // decrypted bytes of an incomplete message
 }
 
 // maxUnread bounds the data that a client may leave unread while it keeps sending. TLS
@@ -19,40 +19,40 @@ type secure struct {
 // own limits are far lower.
 const maxUnread = 4 << 20
 
-// maxClearBytes bounds the buffer for decrypted data that a loop keeps: two messages of
+// maxPlaintextBytes bounds the buffer for decrypted data that a loop keeps: two messages of
 // the maximum size, and a TLS record.
-const maxClearBytes = 2*wire.MaxMessageBytes + tlsloop.RecordBytes
+const maxPlaintextBytes = 2*wire.MaxMessageBytes + tlsloop.RecordBytes
 
 // decrypt handles data received over TLS. It returns false if the connection is over or
 // was passed to the HTTP server.
 func (c *conn) decrypt() bool {
-	l, had := c.loop, len(c.tls.left)
-	b := append(l.clear[:0], c.tls.left...)
+	l, had := c.loop, len(c.tls.partial)
+	b := append(l.plaintext[:0], c.tls.partial...)
 	for {
 		before := len(b)
 		var err error
-		if b, err = c.tls.Append(b); errors.Is(err, tlsloop.ErrLater) {
+		if b, err = c.tls.Append(b); errors.Is(err, tlsloop.ErrWouldBlock) {
 			break
 		}
 		if err != nil {
 			if !errors.Is(err, io.EOF) { // There was no TLS close message.
-				l.server.metrics.garbled.Inc()
+				l.server.metrics.badRecords.Inc()
 			}
 			return false
 		}
 		l.server.metrics.bytesIn.Add(float64(len(b) - before))
-		taken, open := c.take(b)
+		taken, open := c.consume(b)
 		if !open {
 			return false
 		}
 		b = b[:copy(b, b[taken:])]
 	}
-	if cap(b) <= maxClearBytes {
-		l.clear = b[:0]
+	if cap(b) <= maxPlaintextBytes {
+		l.plaintext = b[:0]
 	}
 	if had+len(b) > 0 {
-		c.tls.left = append([]byte(nil), b...)
+		c.tls.partial = append([]byte(nil), b...)
 	}
-	c.keep(len(b))
+	c.trackBuffered(len(b))
 	return c.gnet.OutboundBuffered() <= maxUnread
 }

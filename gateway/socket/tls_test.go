@@ -36,24 +36,24 @@ func serverTLS(t testing.TB) *tls.Config {
 	return &tls.Config{Certificates: []tls.Certificate{pair}, DynamicRecordSizingDisabled: true}
 }
 
-// secured makes the server use TLS at all addresses.
-func secured(t testing.TB, configure ...func(*Config)) *world {
-	return newWorld(t, append(configure, func(c *Config) { c.TLS = serverTLS(t) })...)
+// withTLS makes the server use TLS at all addresses.
+func withTLS(t testing.TB, configure ...func(*Config)) *fixture {
+	return newFixture(t, append(configure, func(c *Config) { c.TLS = serverTLS(t) })...)
 }
 
 // encrypt starts TLS on a client's connection.
-func (r *raw) encrypt(on net.Conn, cfg *tls.Config) {
+func (r *rawClient) encrypt(on net.Conn, cfg *tls.Config) {
 	r.Conn = tls.Client(on, cfg)
 	r.in.Reset(r.Conn)
 }
 
-// pieces is a connection that sends its data in small pieces.
-type pieces struct {
+// chunkedConn is a connection that sends its data in small pieces.
+type chunkedConn struct {
 	net.Conn
 	most int
 }
 
-func (p pieces) Write(b []byte) (n int, err error) {
+func (p chunkedConn) Write(b []byte) (n int, err error) {
 	for n < len(b) && err == nil {
 		var size int
 		size, err = p.Conn.Write(b[n:min(len(b), n+1+mathrand.IntN(p.most))])
@@ -69,9 +69,9 @@ func TestTLSInAnyPieces(t *testing.T) {
 		for _, most := range []int{1, 7, 1000, 1 << 20} {
 			t.Run(fmt.Sprint(name, " in pieces of ", most), func(t *testing.T) {
 				t.Parallel()
-				w := secured(t)
-				r := w.bare(w.server.Addr(WebSocket))
-				r.encrypt(pieces{r.Conn, most}, &tls.Config{InsecureSkipVerify: true, MinVersion: version, MaxVersion: version})
+				fx := withTLS(t)
+				r := fx.bare(fx.server.Addr(WebSocket))
+				r.encrypt(chunkedConn{r.Conn, most}, &tls.Config{InsecureSkipVerify: true, MinVersion: version, MaxVersion: version})
 				r.write([]byte(request + "\r\n"))
 				if status := r.response(); status != 101 {
 					t.Fatalf("status = %d, want 101", status)
@@ -96,9 +96,9 @@ func TestTLSInAnyPieces(t *testing.T) {
 func TestAMessageIsReadBeforeHalfAnAlert(t *testing.T) {
 	for name, version := range versions {
 		t.Run(name, func(t *testing.T) {
-			w := secured(t)
-			r := w.bare(w.server.Addr(WebSocket))
-			socket := &corked{Conn: r.Conn, sends: 9}
+			fx := withTLS(t)
+			r := fx.bare(fx.server.Addr(WebSocket))
+			socket := &corkedConn{Conn: r.Conn, sends: 9}
 			r.encrypt(socket, &tls.Config{InsecureSkipVerify: true, MinVersion: version, MaxVersion: version})
 			client := r.Conn.(*tls.Conn)
 			if err := client.Handshake(); err != nil {
@@ -109,7 +109,7 @@ func TestAMessageIsReadBeforeHalfAnAlert(t *testing.T) {
 			if err := client.CloseWrite(); err != nil {
 				t.Fatal(err)
 			}
-			r.patient() // CloseWrite has set a deadline.
+			r.resetDeadline() // CloseWrite has set a deadline.
 			if _, err := socket.Conn.Write(socket.kept.Bytes()[:socket.kept.Len()-1]); err != nil {
 				t.Fatal(err)
 			}
@@ -121,8 +121,8 @@ func TestAMessageIsReadBeforeHalfAnAlert(t *testing.T) {
 }
 
 func TestTLSOverRawTCP(t *testing.T) {
-	w := secured(t, rawTCP)
-	r := w.stream()
+	fx := withTLS(t, rawTCP)
+	r := fx.stream()
 	r.write(encoded(connectAs("ann")))
 	if r.reply().Connect == nil {
 		t.Error("nobody is connected")
@@ -130,8 +130,8 @@ func TestTLSOverRawTCP(t *testing.T) {
 }
 
 func TestClientsWithoutTLSGetAnError(t *testing.T) {
-	w := secured(t)
-	r := w.bare(w.server.Addr(WebSocket))
+	fx := withTLS(t)
+	r := fx.bare(fx.server.Addr(WebSocket))
 	r.write([]byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"))
 	b, err := io.ReadAll(r.in)
 	if err != nil || !bytes.HasPrefix(b, []byte("HTTP/1.1 400 ")) || !bytes.Contains(b, []byte("https://")) {
@@ -142,11 +142,11 @@ func TestClientsWithoutTLSGetAnError(t *testing.T) {
 // TLS answers some messages without the session. So a client that never reads could make
 // such answers pile up.
 func TestClientsThatDoNotReadTLSAnswersAreDisconnected(t *testing.T) {
-	w := secured(t, func(c *Config) { c.Loops = 1 })
-	r := w.welcome("ann", "")
-	until(t, "the end of a connection that does not read", func() bool {
+	fx := withTLS(t, func(c *Config) { c.Loops = 1 })
+	r := fx.welcome("ann", "")
+	waitFor(t, "the end of a connection that does not read", func() bool {
 		done := make(chan bool)
-		l := (*w.server.loops.Load())[0]
+		l := (*fx.server.loops.Load())[0]
 		err := l.gnet.Execute(t.Context(), gnet.RunnableFunc(func(context.Context) error {
 			if len(l.conns) > 0 {
 				l.conns[0].send(make([]byte, 256<<10)) // In place of those answers.
@@ -164,13 +164,13 @@ func TestClientsThatDoNotReadTLSAnswersAreDisconnected(t *testing.T) {
 }
 
 func TestAnHTTPConnectionIsRefusedIfTheQueueIsFull(t *testing.T) {
-	for name, config := range entrances {
+	for name, config := range tlsModes {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, shared, func(c *Config) { c.TLS = config(t) })
-			for range maxComing {
-				w.server.httpListener.coming <- leaving{fd: -1}
+			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) })
+			for range maxBacklog {
+				fx.server.httpListener.backlog <- httpHandoff{fd: -1}
 			}
-			if status, answer := w.dial().ask("GET /", ""); status != 503 {
+			if status, answer := fx.dial().ask("GET /", ""); status != 503 {
 				t.Errorf("the answer is %d %q, want 503", status, answer)
 			}
 		})
@@ -178,13 +178,13 @@ func TestAnHTTPConnectionIsRefusedIfTheQueueIsFull(t *testing.T) {
 }
 
 func TestOneAddressCannotFillTheHTTPQueue(t *testing.T) {
-	w := newWorld(t, shared, func(c *Config) { c.addressOf, c.MaxPerAddress = ratelimit.AddressOf, 2*maxComing })
-	w.flood(w.server.Addr(HTTP), 1, maxComing, []byte("POST")) // Nobody serves HTTP yet.
-	until(t, "the end of the flood", func() bool { return w.count("connections_total") == maxComing && w.server.Connections() == 0 })
-	r := w.bare(w.server.Addr(HTTP))
+	fx := newFixture(t, withHTTP, func(c *Config) { c.addressOf, c.MaxPerAddress = ratelimit.AddressOf, 2*maxBacklog })
+	fx.flood(fx.server.Addr(HTTP), 1, maxBacklog, []byte("POST")) // Nobody serves HTTP yet.
+	waitFor(t, "the end of the flood", func() bool { return fx.count("connections_total") == maxBacklog && fx.server.Connections() == 0 })
+	r := fx.bare(fx.server.Addr(HTTP))
 	r.write([]byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"))
-	until(t, "the next connection", func() bool { return w.count("connections_total") == maxComing+1 && w.server.Connections() == 0 })
-	w.serve()
+	waitFor(t, "the next connection", func() bool { return fx.count("connections_total") == maxBacklog+1 && fx.server.Connections() == 0 })
+	fx.serve()
 	if status := r.response(); status != 200 {
 		t.Errorf("status = %d, want 200", status)
 	}

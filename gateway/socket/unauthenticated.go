@@ -15,10 +15,10 @@ import (
 // keep out new clients either. Loopback has no cap by address, because all clients of a
 // proxy on this machine have that address.
 
-// crowdedBytes bounds the first message of an unauthenticated connection while
+// maxBytesUnderPressure bounds the first message of an unauthenticated connection while
 // MaxUnauthenticatedBytes is exceeded. 4 KiB: enough for a token and the channels of an
 // ordinary user.
-const crowdedBytes = 4 << 10
+const maxBytesUnderPressure = 4 << 10
 
 // addressOf returns the address or network to which MaxPerAddress applies. The zero
 // Prefix means that there is no cap.
@@ -38,12 +38,12 @@ func (l *loop) refusalFor(address netip.Prefix) (reason string) {
 		return "draining"
 	}
 	if s.unauthenticated.Load() >= int64(s.cfg.MaxUnauthenticated) {
-		l.displace(l.unauthenticated.Next()) // If this loop has none, the cap is exceeded by one.
+		l.evict(l.unauthenticated.Next()) // If this loop has none, the cap is exceeded by one.
 	}
-	if s.open.Load() >= int64(s.cfg.MaxConnections) && !l.displace(l.unauthenticated.Next()) {
+	if s.open.Load() >= int64(s.cfg.MaxConnections) && !l.evict(l.unauthenticated.Next()) {
 		return "all"
 	}
-	if !l.take(address) {
+	if !l.acquireSlot(address) {
 		return "address"
 	}
 	// Several loops may take the last place at the same time. The cap is then exceeded by
@@ -53,20 +53,20 @@ func (l *loop) refusalFor(address netip.Prefix) (reason string) {
 	return ""
 }
 
-// take counts a connection of an address, if there is room or an unauthenticated
+// acquireSlot counts a connection of an address, if there is room or an unauthenticated
 // connection of the address can be closed.
-func (l *loop) take(address netip.Prefix) bool {
+func (l *loop) acquireSlot(address netip.Prefix) bool {
 	addresses := l.server.addresses
-	return addresses.Take(address) || l.displace(l.unauthenticated.NextOf(address)) && addresses.Take(address)
+	return addresses.Take(address) || l.evict(l.unauthenticated.NextOf(address)) && addresses.Take(address)
 }
 
-// displace closes an unauthenticated connection to make room. It returns false if m is
+// evict closes an unauthenticated connection to make room. It returns false if m is
 // nil.
-func (l *loop) displace(m *ratelimit.Member[*conn]) bool {
+func (l *loop) evict(m *ratelimit.Entry[*conn]) bool {
 	if m == nil {
 		return false
 	}
-	l.server.metrics.displaced.Inc()
+	l.server.metrics.evicted.Inc()
 	m.Conn.close()
 	return true
 }
@@ -80,26 +80,26 @@ func (c *conn) setClient(client netip.Addr) bool {
 	}
 	c.proxied = false
 	address := s.cfg.addressOf(client)
-	if !c.loop.take(address) {
+	if !c.loop.acquireSlot(address) {
 		s.metrics.overCap.WithLabelValues("address").Inc()
 		return false
 	}
 	s.addresses.Release(c.address)
-	c.loop.unauthenticated.Leave(c.unauthenticated)
-	c.address, c.unauthenticated = address, c.loop.unauthenticated.Enter(c, address)
+	c.loop.unauthenticated.Remove(c.unauthenticated)
+	c.address, c.unauthenticated = address, c.loop.unauthenticated.Add(c, address)
 	return true
 }
 
-// keep records how many bytes of incomplete messages the server stores for a connection.
-func (c *conn) keep(left int) {
-	c.left = int32(left)
+// trackBuffered records how many bytes of incomplete messages the server stores for a connection.
+func (c *conn) trackBuffered(left int) {
+	c.partialBytes = int32(left)
 	if c.unauthenticated != nil {
-		held := c.left + int32(c.frames.Held())
-		if h, ok := c.shaking(); ok {
+		held := c.partialBytes + int32(c.frames.Buffered())
+		if h, ok := c.pendingHandshake(); ok {
 			held += int32(h.unread())
 		}
-		c.loop.server.unauthenticatedBytes.Add(int64(held - c.held))
-		c.held = held
+		c.loop.server.unauthenticatedBytes.Add(int64(held - c.countedBytes))
+		c.countedBytes = held
 	}
 }
 
@@ -109,16 +109,16 @@ func (c *conn) leaveUnauthenticated() {
 	if c.unauthenticated == nil {
 		return
 	}
-	c.loop.unauthenticated.Leave(c.unauthenticated)
+	c.loop.unauthenticated.Remove(c.unauthenticated)
 	c.unauthenticated = nil
 	c.loop.server.unauthenticated.Add(-1)
-	c.loop.server.unauthenticatedBytes.Add(-int64(c.held))
-	c.held = 0
+	c.loop.server.unauthenticatedBytes.Add(-int64(c.countedBytes))
+	c.countedBytes = 0
 }
 
-// crowded reports whether the incomplete messages of unauthenticated connections exceed
+// overMemoryBudget reports whether the incomplete messages of unauthenticated connections exceed
 // MaxUnauthenticatedBytes.
-func (s *Server) crowded() bool {
+func (s *Server) overMemoryBudget() bool {
 	return s.unauthenticatedBytes.Load() > int64(s.cfg.MaxUnauthenticatedBytes)
 }
 
@@ -128,9 +128,9 @@ func (c *conn) maxMessage() (limit, most int) {
 	s := c.loop.server
 	switch {
 	case c.unauthenticated == nil:
-		return wire.MaxMessageBytes, wire.MaxSkimmedBytes
-	case s.crowded():
-		return crowdedBytes, crowdedBytes
+		return wire.MaxMessageBytes, wire.MaxSkippedBytes
+	case s.overMemoryBudget():
+		return maxBytesUnderPressure, maxBytesUnderPressure
 	}
 	return wire.MaxMessageBytes, wire.MaxMessageBytes
 }
@@ -139,7 +139,7 @@ func (c *conn) maxMessage() (limit, most int) {
 // size that its message had.
 func (c *conn) failProtocol(err error, limit int) {
 	if limit < wire.MaxMessageBytes && session.IsTooLarge(err) {
-		c.session.Disconnect(session.Crowded)
+		c.session.Disconnect(session.Overloaded)
 		return
 	}
 	c.session.Fail(err)

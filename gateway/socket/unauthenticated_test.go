@@ -17,10 +17,10 @@ import (
 	"kith/gateway/wire"
 )
 
-// until waits for something that another goroutine is about to do.
-func until(t *testing.T, what string, done func() bool) {
+// waitFor waits for something that another goroutine is about to do.
+func waitFor(t *testing.T, what string, done func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); !done(); runtime.Gosched() {
+	for deadline := time.Now().Add(testTimeout); !done(); runtime.Gosched() {
 		if time.Now().After(deadline) {
 			t.Fatal("this never happens: " + what)
 		}
@@ -29,19 +29,19 @@ func until(t *testing.T, what string, done func() bool) {
 
 func TestEachLoopAcceptsItsOwnConnections(t *testing.T) {
 	const loops, connections = 2, 200
-	w := newWorld(t, func(c *Config) { c.Loops = loops })
+	fx := newFixture(t, func(c *Config) { c.Loops = loops })
 	table, err := os.ReadFile("/proc/net/tcp")
 	if err != nil {
 		t.Skip("there is no /proc here")
 	}
-	port := w.server.Addr(WebSocket).(*net.TCPAddr).Port
+	port := fx.server.Addr(WebSocket).(*net.TCPAddr).Port
 	if n := strings.Count(string(table), fmt.Sprintf("0100007F:%04X 00000000:0000 0A", port)); n != loops {
 		t.Errorf("%d sockets listen, want one for each of %d loops", n, loops)
 	}
 	for range connections {
-		w.upgrade()
+		fx.upgrade()
 	}
-	for _, l := range *w.server.loops.Load() {
+	for _, l := range *fx.server.loops.Load() {
 		if n := l.count.Load(); n < connections/loops/2 {
 			t.Errorf("a loop has %d of %d connections", n, connections)
 		}
@@ -49,15 +49,15 @@ func TestEachLoopAcceptsItsOwnConnections(t *testing.T) {
 }
 
 func TestAnAddressThatAnotherServerHasIsAnError(t *testing.T) {
-	w := newWorld(t)
-	s, err := New(Config{Hub: w.hub, Listen: []Listener{{w.addr(), WebSocket}}}) // Its sockets would share theirs.
+	fx := newFixture(t)
+	s, err := New(Config{Hub: fx.hub, Listen: []Listener{{fx.addr(), WebSocket}}}) // Its sockets would share theirs.
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Run(); err == nil || !strings.Contains(err.Error(), w.addr()) {
-		t.Errorf("Run = %v, want an error that names %s", err, w.addr())
+	if err := s.Run(); err == nil || !strings.Contains(err.Error(), fx.addr()) {
+		t.Errorf("Run = %v, want an error that names %s", err, fx.addr())
 	}
-	w.hub.FlushBy(w.server)
+	fx.hub.SetFlusher(fx.server)
 }
 
 func TestEveryKindOfAddressCanBeListenedOn(t *testing.T) {
@@ -68,10 +68,10 @@ func TestEveryKindOfAddressCanBeListenedOn(t *testing.T) {
 		} else if err := ln.Close(); err != nil {
 			t.Fatal(err)
 		}
-		w := newWorld(t, func(c *Config) { c.Listen = []Listener{{listen, WebSocket}} })
-		_, port, err := net.SplitHostPort(w.addr())
+		fx := newFixture(t, func(c *Config) { c.Listen = []Listener{{listen, WebSocket}} })
+		_, port, err := net.SplitHostPort(fx.addr())
 		if err != nil || port == "0" {
-			t.Fatalf("the address of %s is %s", listen, w.addr())
+			t.Fatalf("the address of %s is %s", listen, fx.addr())
 		}
 		c, err := net.Dial("tcp", net.JoinHostPort(dial, port))
 		if err != nil {
@@ -83,24 +83,24 @@ func TestEveryKindOfAddressCanBeListenedOn(t *testing.T) {
 }
 
 func TestOneAddressCannotUseAllConnections(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.MaxPerAddress, c.addressOf = 2, ratelimit.AddressOf })
-	w.welcome("ann", "")
-	second := w.welcome("ann", "")
-	w.dial().ends()
-	if n := w.count("connections_refused_total"); n != 1 {
+	fx := newFixture(t, func(c *Config) { c.MaxPerAddress, c.addressOf = 2, ratelimit.AddressOf })
+	fx.welcome("ann", "")
+	second := fx.welcome("ann", "")
+	fx.dial().ends()
+	if n := fx.count("connections_refused_total"); n != 1 {
 		t.Errorf("%v connections were refused, want 1", n)
 	}
-	other, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 9)}}).Dial("tcp", w.addr())
+	other, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 9)}}).Dial("tcp", fx.addr())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = other.Close() }() // Nothing was written that could be lost.
-	until(t, "a third connection, of another address", func() bool { return w.server.Connections() == 3 })
+	waitFor(t, "a third connection, of another address", func() bool { return fx.server.Connections() == 3 })
 	if err := second.Close(); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the end of the second", func() bool { return w.server.Connections() == 2 })
-	w.welcome("ann", "")
+	waitFor(t, "the end of the second", func() bool { return fx.server.Connections() == 2 })
+	fx.welcome("ann", "")
 }
 
 func TestLoopbackHasNoLimit(t *testing.T) {
@@ -115,40 +115,40 @@ func TestLoopbackHasNoLimit(t *testing.T) {
 }
 
 func TestUnauthenticatedConnectionsMakeRoom(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.MaxUnauthenticated, c.Loops = 2, 1 })
+	fx := newFixture(t, func(c *Config) { c.MaxUnauthenticated, c.Loops = 2, 1 })
 	for i := range 4 {
-		w.welcome(fmt.Sprint("user", i), "") // Authenticated connections do not count.
+		fx.welcome(fmt.Sprint("user", i), "") // Authenticated connections do not count.
 	}
-	silent, half := w.dial(), w.upgrade()
-	until(t, "two unauthenticated connections", func() bool { return w.server.unauthenticated.Load() == 2 })
-	third := w.dial()
+	silent, half := fx.dial(), fx.upgrade()
+	waitFor(t, "two unauthenticated connections", func() bool { return fx.server.unauthenticated.Load() == 2 })
+	third := fx.dial()
 	silent.ends()
 	half.write(frame(wire.Text, `{"id":1,"connect":{"token":"ann"}}`))
 	if _, b := half.frame(); !bytes.Contains(b, []byte(`"connect"`)) {
 		t.Errorf("got %q", b)
 	}
-	w.welcome("bob", "")
-	if n := w.count("connections_displaced_total"); n != 1 {
+	fx.welcome("bob", "")
+	if n := fx.count("connections_displaced_total"); n != 1 {
 		t.Errorf("%v connections made room, want 1", n)
 	}
 	if err := third.Close(); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "no unauthenticated connections", func() bool { return w.server.unauthenticated.Load() == 0 })
+	waitFor(t, "no unauthenticated connections", func() bool { return fx.server.unauthenticated.Load() == 0 })
 }
 
 // flood opens connections from many addresses, more than there is room for. Each sends
 // only says.
-func (w *world) flood(to net.Addr, addresses, each int, says []byte) {
-	w.t.Helper()
+func (fx *fixture) flood(to net.Addr, addresses, each int, says []byte) {
+	fx.t.Helper()
 	for i := range addresses * each {
 		from := &net.TCPAddr{IP: net.IPv4(127, 0, 1, byte(i%addresses))}
 		c, err := (&net.Dialer{LocalAddr: from}).Dial("tcp", to.String())
 		if err != nil {
-			w.t.Fatal(err)
+			fx.t.Fatal(err)
 		}
-		w.t.Cleanup(func() { _ = c.Close() }) // It may be closed by now.
-		_, _ = c.Write(says)                  // As above.
+		fx.t.Cleanup(func() { _ = c.Close() }) // It may be closed by now.
+		_, _ = c.Write(says)                   // As above.
 	}
 }
 
@@ -160,25 +160,25 @@ func TestSilentConnectionsDoNotKeepClientsOut(t *testing.T) {
 	}
 	for name, limited := range limits {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, limited, func(c *Config) {
+			fx := newFixture(t, limited, func(c *Config) {
 				c.addressOf, c.Loops = ratelimit.AddressOf, 1
 				rawTCP(c)
 			})
-			w.flood(w.server.Addr(WebSocket), 17, 10, nil)
-			slow := w.upgrade() // It needs more time than the others.
-			w.flood(w.server.Addr(WebSocket), 17, 10, nil)
-			w.flood(w.server.Addr(Stream), 17, 10, nil)
+			fx.flood(fx.server.Addr(WebSocket), 17, 10, nil)
+			slow := fx.upgrade() // It needs more time than the others.
+			fx.flood(fx.server.Addr(WebSocket), 17, 10, nil)
+			fx.flood(fx.server.Addr(Stream), 17, 10, nil)
 			slow.write(frame(wire.Text, `{"id":1,"connect":{"token":"slow"}}`))
 			if _, b := slow.frame(); !bytes.Contains(b, []byte(`"connect"`)) {
 				t.Errorf("the client that needed more time got %q", b)
 			}
-			w.welcome("ann", "")
+			fx.welcome("ann", "")
 			from := &net.TCPAddr{IP: net.IPv4(127, 0, 1, 3)} // Where some of them are.
-			c, err := (&net.Dialer{LocalAddr: from}).Dial("tcp", w.addr())
+			c, err := (&net.Dialer{LocalAddr: from}).Dial("tcp", fx.addr())
 			if err != nil {
 				t.Fatal(err)
 			}
-			beside := &raw{t, c, bufio.NewReader(c)}
+			beside := &rawClient{t, c, bufio.NewReader(c)}
 			defer func() { _ = c.Close() }() // Its answer was read.
 			beside.write([]byte(request + "\r\n"))
 			if status := beside.response(); status != 101 {
@@ -189,27 +189,27 @@ func TestSilentConnectionsDoNotKeepClientsOut(t *testing.T) {
 }
 
 func TestUnauthenticatedConnectionsShareABudgetOfBytes(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.MaxUnauthenticatedBytes = 10 << 10 })
-	long := fmt.Sprintf(`{"id":1,"connect":{"token":"ann","data":{"app":%q}}}`, strings.Repeat("x", crowdedBytes))
-	known := w.welcome("known", "")
-	hoarder := w.upgrade()
+	fx := newFixture(t, func(c *Config) { c.MaxUnauthenticatedBytes = 10 << 10 })
+	long := fmt.Sprintf(`{"id":1,"connect":{"token":"ann","data":{"app":%q}}}`, strings.Repeat("x", maxBytesUnderPressure))
+	known := fx.welcome("known", "")
+	hoarder := fx.upgrade()
 	hoarder.write(frame(wire.Text, strings.Repeat("x", 20<<10))[:15<<10])
-	until(t, "the bytes of the incomplete message", func() bool { return w.server.unauthenticatedBytes.Load() > 10<<10 })
-	w.welcome("small", "")
-	refused := w.upgrade()
+	waitFor(t, "the bytes of the incomplete message", func() bool { return fx.server.unauthenticatedBytes.Load() > 10<<10 })
+	fx.welcome("small", "")
+	refused := fx.upgrade()
 	refused.write(frame(wire.Text, long))
 	if code := refused.closing(); code != 4010 {
 		t.Errorf("the close code is %d, want 4010", code)
 	}
-	known.write(frame(wire.Text, `{"id":2,"rpc":{"method":"No.Such","data":{"x":"`+strings.Repeat("x", 2*crowdedBytes)+`"}}}`))
+	known.write(frame(wire.Text, `{"id":2,"rpc":{"method":"No.Such","data":{"x":"`+strings.Repeat("x", 2*maxBytesUnderPressure)+`"}}}`))
 	if _, b := known.frame(); !bytes.Contains(b, []byte(`"error"`)) {
 		t.Errorf("the authenticated client got %q, want an answer", b)
 	}
 	if err := hoarder.Close(); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "an empty budget", func() bool { return w.server.unauthenticatedBytes.Load() == 0 })
-	again := w.upgrade()
+	waitFor(t, "an empty budget", func() bool { return fx.server.unauthenticatedBytes.Load() == 0 })
+	again := fx.upgrade()
 	again.write(frame(wire.Text, long))
 	if _, b := again.frame(); !bytes.Contains(b, []byte(`"connect"`)) {
 		t.Errorf("when there is room again, got %q", b)
@@ -217,16 +217,16 @@ func TestUnauthenticatedConnectionsShareABudgetOfBytes(t *testing.T) {
 	// Fragments that the decoder keeps count, too.
 	part := frame(wire.Text, strings.Repeat("x", 15<<10))
 	part[0] &^= 0x80
-	fragments := w.upgrade()
+	fragments := fx.upgrade()
 	fragments.write(part)
-	until(t, "the bytes of the fragments", func() bool { return w.server.unauthenticatedBytes.Load() >= 15<<10 })
+	waitFor(t, "the bytes of the fragments", func() bool { return fx.server.unauthenticatedBytes.Load() >= 15<<10 })
 }
 
 func TestPings(t *testing.T) {
-	w := newWorld(t)
-	session.PingEvery.Set(&w.policy, time.Hour) // The clock is moved, and no client must be pinged.
+	fx := newFixture(t)
+	session.PingEvery.Set(&fx.policy, time.Hour) // The clock is moved, and no client must be pinged.
 	t.Run("of pings that arrive together, the last is answered", func(t *testing.T) {
-		r := w.welcome("ann", "")
+		r := fx.welcome("ann", "")
 		var all []byte
 		for i := range 50 {
 			all = append(all, frame(wire.Ping, fmt.Sprint(i))...)
@@ -247,23 +247,23 @@ func TestPings(t *testing.T) {
 		}
 	})
 	t.Run("too many pings end the connection, but not for good", func(t *testing.T) {
-		r := w.welcome("ann", "")
+		r := fx.welcome("ann", "")
 		r.write(bytes.Repeat(frame(wire.Ping, ""), 300))
 		if code := r.closing(); code != 4011 {
 			t.Errorf("the close code is %d, want 4011", code)
 		}
 	})
 	t.Run("so do too many pongs", func(t *testing.T) {
-		r := w.welcome("ann", "")
+		r := fx.welcome("ann", "")
 		r.write(append(bytes.Repeat(frame(wire.Pong, ""), 300), frame(wire.Text, `{"id":2,"ping":{}}`)...))
 		if op, b := r.frame(); strings.Contains(string(b), `"id":2`) {
 			t.Errorf("after 300 pongs it still answers: %d %s", op, b)
 		}
 	})
 	t.Run("ten per second are allowed", func(t *testing.T) {
-		r := w.welcome("ann", "")
+		r := fx.welcome("ann", "")
 		for range 200 {
-			w.shift.Add(int64(pingEvery))
+			fx.shift.Add(int64(pingInterval))
 			r.write(frame(wire.Ping, ""))
 			if op, b := r.frame(); op != wire.Pong {
 				t.Fatalf("got %d %q, want a pong", op, b)

@@ -155,15 +155,15 @@ func BenchmarkMask(b *testing.B) {
 	}
 }
 
-// BenchmarkSkim measures what a skipped message costs the event loop.
-func BenchmarkSkim(b *testing.B) {
+// BenchmarkSkip measures what a skipped message costs the event loop.
+func BenchmarkSkip(b *testing.B) {
 	for _, p := range []Protocol{JSON, Protobuf} {
 		b.Run(p.String(), func(b *testing.B) {
-			paste := []byte(`{"text":"` + strings.Repeat("lorem ipsum ", MaxSkimmedBytes/13) + `"}`)
+			paste := []byte(`{"text":"` + strings.Repeat("lorem ipsum ", MaxSkippedBytes/13) + `"}`)
 			message := must(appendCommand(nil, p, rpc(7, "Messages.Send", paste)))
 			b.SetBytes(int64(len(message)))
 			for b.Loop() {
-				s := newSkim(p.Opcode())
+				s := newSkipper(p.Opcode())
 				s.ids.read(message)
 				if len(s.ids.found()) != 1 {
 					b.Fatal("the id was not found")

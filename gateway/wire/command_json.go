@@ -12,7 +12,7 @@ const maxCommandDepth = MaxDepth + 4
 // parseJSONCommand reads a command in JSON. It skips unknown members, because newer SDKs
 // may send them.
 func parseJSONCommand(line []byte) (*protocol.Command, error) {
-	s := scanner{b: line, max: maxCommandDepth, halves: true}
+	s := scanner{b: line, max: maxCommandDepth, loneSurrogates: true}
 	c := new(protocol.Command)
 	for more := s.enter('{'); more; more = s.more('}') {
 		key := s.key()
@@ -39,7 +39,7 @@ func parseJSONCommand(line []byte) (*protocol.Command, error) {
 			c.Ping = &protocol.PingRequest{}
 		default:
 			s.raw()
-			unserved(c, string(key))
+			markUnsupported(c, string(key))
 		}
 	}
 	if !s.end() {
@@ -48,9 +48,9 @@ func parseJSONCommand(line []byte) (*protocol.Command, error) {
 	return c, nil
 }
 
-// unserved records a command that Kith does not support. The content of the command is
+// markUnsupported records a command that Kith does not support. The content of the command is
 // ignored.
-func unserved(c *protocol.Command, key string) {
+func markUnsupported(c *protocol.Command, key string) {
 	switch key {
 	case "publish":
 		c.Publish = &protocol.PublishRequest{}

@@ -51,9 +51,9 @@ const (
 	refreshToken       = 1
 )
 
-// fields reads the fields of a protobuf message in order. The first error sets bad and
+// fieldReader reads the fields of a protobuf message in order. The first error sets bad and
 // ends the iteration.
-type fields struct {
+type fieldReader struct {
 	b   []byte
 	bad *bool // shared with nested messages
 
@@ -64,7 +64,7 @@ type fields struct {
 }
 
 // next moves to the next field.
-func (f *fields) next() bool {
+func (f *fieldReader) next() bool {
 	if *f.bad || len(f.b) == 0 {
 		return false
 	}
@@ -93,43 +93,43 @@ func (f *fields) next() bool {
 	return true
 }
 
-func (f *fields) fail() bool {
+func (f *fieldReader) fail() bool {
 	*f.bad = true
 	return false
 }
 
 // is reports whether the field has this wire type, and fails if it does not.
-func (f *fields) is(kind protowire.Type) bool { return f.kind == kind || f.fail() }
+func (f *fieldReader) is(kind protowire.Type) bool { return f.kind == kind || f.fail() }
 
-func (f *fields) varint() uint64 {
+func (f *fieldReader) varint() uint64 {
 	f.is(protowire.VarintType)
 	return f.n
 }
 
-func (f *fields) data() []byte {
+func (f *fieldReader) data() []byte {
 	f.is(protowire.BytesType)
 	return bytes.Clone(f.value)
 }
 
 // text reads a string. Invalid UTF-8 becomes U+FFFD, for the reason given at
 // scanner.halves.
-func (f *fields) text() string {
+func (f *fieldReader) text() string {
 	f.is(protowire.BytesType)
 	return strings.ToValidUTF8(string(f.value), "\uFFFD")
 }
 
 // message returns the fields of a nested message.
-func (f *fields) message() *fields {
+func (f *fieldReader) message() *fieldReader {
 	f.is(protowire.BytesType)
-	return &fields{b: f.value, bad: f.bad}
+	return &fieldReader{b: f.value, bad: f.bad}
 }
 
 // parseProtobufCommand reads a command in protobuf. It skips unknown fields, because newer
 // SDKs may send them.
-func parseProtobufCommand(b []byte, r *slate) (*protocol.Command, error) {
+func parseProtobufCommand(b []byte, r *commandBuffer) (*protocol.Command, error) {
 	c := &r.command
 	*c = protocol.Command{}
-	f := fields{b: b, bad: new(bool)}
+	f := fieldReader{b: b, bad: new(bool)}
 	for f.next() {
 		switch f.number {
 		case commandID:
@@ -167,7 +167,7 @@ func parseProtobufCommand(b []byte, r *slate) (*protocol.Command, error) {
 }
 
 // only reads a message and returns one of its string fields.
-func (f *fields) only(number protowire.Number) (text string) {
+func (f *fieldReader) only(number protowire.Number) (text string) {
 	for f.next() {
 		if f.number == number {
 			text = f.text()
@@ -176,7 +176,7 @@ func (f *fields) only(number protowire.Number) (text string) {
 	return text
 }
 
-func (f *fields) rpc(r *protocol.RPCRequest) *protocol.RPCRequest {
+func (f *fieldReader) rpc(r *protocol.RPCRequest) *protocol.RPCRequest {
 	*r = protocol.RPCRequest{}
 	for f.next() {
 		switch f.number {
@@ -190,7 +190,7 @@ func (f *fields) rpc(r *protocol.RPCRequest) *protocol.RPCRequest {
 	return r
 }
 
-func (f *fields) send() *protocol.SendRequest {
+func (f *fieldReader) send() *protocol.SendRequest {
 	r := new(protocol.SendRequest)
 	for f.next() {
 		if f.number == sendData {
@@ -200,7 +200,7 @@ func (f *fields) send() *protocol.SendRequest {
 	return r
 }
 
-func (f *fields) connect() *protocol.ConnectRequest {
+func (f *fieldReader) connect() *protocol.ConnectRequest {
 	r := new(protocol.ConnectRequest)
 	for f.next() {
 		switch f.number {
@@ -224,7 +224,7 @@ func (f *fields) connect() *protocol.ConnectRequest {
 }
 
 // entry reads one entry of the map from channels to subscriptions.
-func (f *fields) entry() (channel string, sub *protocol.SubscribeRequest) {
+func (f *fieldReader) entry() (channel string, sub *protocol.SubscribeRequest) {
 	sub = new(protocol.SubscribeRequest)
 	for f.next() {
 		switch f.number {
@@ -237,7 +237,7 @@ func (f *fields) entry() (channel string, sub *protocol.SubscribeRequest) {
 	return channel, sub
 }
 
-func (f *fields) subscribe() *protocol.SubscribeRequest {
+func (f *fieldReader) subscribe() *protocol.SubscribeRequest {
 	r := new(protocol.SubscribeRequest)
 	for f.next() {
 		switch f.number {

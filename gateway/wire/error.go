@@ -25,7 +25,7 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Msg }
 
-func broken(format string, args ...any) *Error {
+func protocolError(format string, args ...any) *Error {
 	return &Error{Code: CloseProtocol, Msg: fmt.Sprintf(format, args...)}
 }
 

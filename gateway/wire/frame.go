@@ -51,20 +51,20 @@ func (d Dialect) AppendResult(dst []byte, id uint32, m proto.Message) ([]byte, e
 type Frame struct {
 	channel string
 	event   *entity.Event
-	data    [payloads]encoded
-	framed  [payloads * encodings]framed
+	data    [payloads]cachedPayload
+	framed  [payloads * encodings]cachedFrame
 	failed  bool
 }
 
-// framed is a WebSocket frame. Its buffer is reused for the next event.
-type framed struct {
+// cachedFrame is a WebSocket frame. Its buffer is reused for the next event.
+type cachedFrame struct {
 	b    []byte
 	head int // the size of its header
 }
 
-// encoded is the event in one payload encoding. Its buffer is reused for the next
+// cachedPayload is the event in one payload encoding. Its buffer is reused for the next
 // event.
-type encoded struct {
+type cachedPayload struct {
 	b    []byte
 	done bool
 }
@@ -72,8 +72,8 @@ type encoded struct {
 const (
 	payloads  = 2
 	encodings = 2 // JSON and protobuf; Stream uses the same protobuf
-	// maxKept is the largest buffer that is reused for the next event.
-	maxKept = 64 << 10
+	// maxRecycledBytes is the largest buffer that is reused for the next event.
+	maxRecycledBytes = 64 << 10
 )
 
 // Reset prepares the frame for another event. The channel of a signal may be empty. Bytes
@@ -81,15 +81,15 @@ const (
 func (f *Frame) Reset(channel string, e *entity.Event) {
 	f.channel, f.event, f.failed = channel, e, false
 	for i := range f.data {
-		f.data[i] = encoded{b: kept(f.data[i].b)}
+		f.data[i] = cachedPayload{b: recycle(f.data[i].b)}
 	}
 	for i := range f.framed {
-		f.framed[i] = framed{b: kept(f.framed[i].b)}
+		f.framed[i] = cachedFrame{b: recycle(f.framed[i].b)}
 	}
 }
 
-func kept(b []byte) []byte {
-	if cap(b) > maxKept {
+func recycle(b []byte) []byte {
+	if cap(b) > maxRecycledBytes {
 		return nil
 	}
 	return b[:0]

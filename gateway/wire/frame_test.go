@@ -70,10 +70,10 @@ func TestFrameSaysTheSameInEveryDialect(t *testing.T) {
 	}
 }
 
-// panicky is a body that panics when it is encoded.
-type panicky struct{ entity.Message }
+// panickingBody is a body that panics when it is encoded.
+type panickingBody struct{ entity.Message }
 
-func (panicky) ProtoReflect() protoreflect.Message { panic("a bug") }
+func (panickingBody) ProtoReflect() protoreflect.Message { panic("a bug") }
 
 func TestEventThatCannotBeEncodedIsUnreadableAtItsSeq(t *testing.T) {
 	sent := &entity.EventType{Number: 0x30, Name: "GroupCreated", Class: pb.Class_CHANGE}
@@ -82,7 +82,7 @@ func TestEventThatCannotBeEncodedIsUnreadableAtItsSeq(t *testing.T) {
 		"a body that is not UTF-8":     {Seq: 7, At: 8, By: "alice", Type: sent, Body: &pb.GroupCreated{Name: "\xff"}},
 		"an author that is not UTF-8":  {Seq: 7, At: 8, By: "\xff", Type: sent, Body: &pb.GroupCreated{}},
 		"an event without a type":      {Seq: 7, At: 8, By: "alice"},
-		"a body that panics":           {Seq: 7, At: 8, By: "alice", Type: sent, Body: panicky{}},
+		"a body that panics":           {Seq: 7, At: 8, By: "alice", Type: sent, Body: panickingBody{}},
 	} {
 		for _, d := range dialects {
 			var f Frame

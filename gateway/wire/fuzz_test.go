@@ -60,9 +60,9 @@ func FuzzDecoder(f *testing.F) {
 	})
 }
 
-// FuzzSkim checks that the ids of all commands are found in a skipped message, for any
+// FuzzSkip checks that the ids of all commands are found in a skipped message, for any
 // commands and any split of the message.
-func FuzzSkim(f *testing.F) {
+func FuzzSkip(f *testing.F) {
 	for _, c := range served {
 		f.Add(append(must(appendCommand(nil, JSON, c)), '\n'), true, uint8(3))
 		f.Add(append(must(appendCommand(nil, Protobuf, c)), 0), false, uint8(3))
@@ -82,7 +82,7 @@ func FuzzSkim(f *testing.F) {
 				want = append(want, c.Id)
 			}
 		}
-		s := newSkim(p.Opcode())
+		s := newSkipper(p.Opcode())
 		for part := range slices.Chunk(message, int(chunk)+1) {
 			s.ids.read(part)
 		}
@@ -106,7 +106,7 @@ func FuzzStream(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, stream []byte, a, b uint8) {
 		whole := takeFrames(stream, testLimit, len(stream))
-		if cut := takeFrames(stream, testLimit, int(a), int(b)); !equalTaken(whole, cut) {
+		if cut := takeFrames(stream, testLimit, int(a), int(b)); !equalStreamResults(whole, cut) {
 			t.Fatalf("whole %v, cut %v", whole, cut)
 		}
 		read := 0

@@ -23,11 +23,11 @@ import (
 // nested deeper than MaxDepth.
 func AppendJSON(dst []byte, m proto.Message) ([]byte, error) {
 	r := m.ProtoReflect()
-	p, err := planOf(r.Descriptor())
+	mi, err := messageInfoOf(r.Descriptor())
 	if err != nil {
 		return dst, err
 	}
-	out, err := p.append(dst, r, 1)
+	out, err := mi.append(dst, r, 1)
 	if err != nil {
 		return dst, err
 	}
@@ -39,11 +39,11 @@ var (
 	errTooDeep     = errors.New("messages are nested too deep")
 )
 
-func (p *plan) append(dst []byte, m protoreflect.Message, depth int) ([]byte, error) {
+func (mi *messageInfo) append(dst []byte, m protoreflect.Message, depth int) ([]byte, error) {
 	if depth > MaxDepth {
 		return dst, errTooDeep
 	}
-	if p.event {
+	if mi.event {
 		if e, ok := m.Interface().(*pb.Event); ok {
 			return appendStoredEvent(dst, e, depth)
 		}
@@ -51,8 +51,8 @@ func (p *plan) append(dst []byte, m protoreflect.Message, depth int) ([]byte, er
 	dst = append(dst, '{')
 	start := len(dst)
 	var err error
-	for _, f := range p.turns {
-		if f = p.member(f, m); f == nil {
+	for _, f := range mi.writeOrder {
+		if f = mi.member(f, m); f == nil {
 			continue
 		}
 		if len(dst) > start {
@@ -71,7 +71,7 @@ func (p *plan) append(dst []byte, m protoreflect.Message, depth int) ([]byte, er
 	return append(dst, '}'), nil
 }
 
-func (f *field) appendList(dst []byte, l protoreflect.List, depth int) ([]byte, error) {
+func (f *fieldInfo) appendList(dst []byte, l protoreflect.List, depth int) ([]byte, error) {
 	dst = append(dst, '[')
 	var err error
 	for i := range l.Len() {
@@ -85,7 +85,7 @@ func (f *field) appendList(dst []byte, l protoreflect.List, depth int) ([]byte, 
 	return append(dst, ']'), nil
 }
 
-func (f *field) appendValue(dst []byte, v protoreflect.Value, depth int) ([]byte, error) {
+func (f *fieldInfo) appendValue(dst []byte, v protoreflect.Value, depth int) ([]byte, error) {
 	switch f.kind {
 	case protoreflect.StringKind:
 		dst, ok := appendString(dst, v.String())
@@ -94,7 +94,7 @@ func (f *field) appendValue(dst []byte, v protoreflect.Value, depth int) ([]byte
 		}
 		return dst, nil
 	case protoreflect.MessageKind:
-		return f.plan.append(dst, v.Message(), depth+1)
+		return f.message.append(dst, v.Message(), depth+1)
 	case protoreflect.BoolKind:
 		return strconv.AppendBool(dst, v.Bool()), nil
 	case protoreflect.EnumKind:
@@ -115,7 +115,7 @@ func (f *field) appendValue(dst []byte, v protoreflect.Value, depth int) ([]byte
 
 // appendEnum appends the name of an enum value. A value without a name, which a newer
 // server may have stored, is written as a number.
-func (f *field) appendEnum(dst []byte, n protoreflect.EnumNumber) []byte {
+func (f *fieldInfo) appendEnum(dst []byte, n protoreflect.EnumNumber) []byte {
 	v := f.enum.Values().ByNumber(n)
 	if v == nil {
 		return strconv.AppendInt(dst, int64(n), 10)
@@ -188,11 +188,11 @@ func appendEventJSON(dst []byte, name string, e envelope, body proto.Message, de
 		return append(dst, `{}}`...), nil
 	}
 	r := body.ProtoReflect()
-	p, err := planOf(r.Descriptor())
+	mi, err := messageInfoOf(r.Descriptor())
 	if err != nil {
 		return dst, fmt.Errorf("the body of a %s: %w", name, err)
 	}
-	if dst, err = p.append(dst, r, depth+1); err != nil {
+	if dst, err = mi.append(dst, r, depth+1); err != nil {
 		return dst, fmt.Errorf("the body of a %s: %w", name, err)
 	}
 	return append(dst, '}'), nil

@@ -45,21 +45,21 @@ func unmarshalJSON(b []byte, m proto.Message, room *int) error {
 	if err := checkSize(b); err != nil {
 		return err
 	}
-	pl, err := planOf(m.ProtoReflect().Descriptor())
+	pl, err := messageInfoOf(m.ProtoReflect().Descriptor())
 	if err != nil {
 		return err
 	}
 	// The JSON is first converted to protobuf, which generated code then reads, because
 	// setting a field through protoreflect costs one or two allocations. This reduces 16
 	// allocations to 7 in BenchmarkUnmarshalJSON.
-	p := parser{scanner: scanner{b: b, max: MaxDepth}, out: make([]byte, 0, len(b)), room: *room}
+	p := parser{scanner: scanner{b: b, max: MaxDepth}, out: make([]byte, 0, len(b)), budget: *room}
 	if p.peek() == 0 {
 		return entity.Errorf(entity.Invalid, "the request must be a JSON object")
 	}
 	p.message(pl)
-	*room = p.room
+	*room = p.budget
 	switch {
-	case p.room < 0:
+	case p.budget < 0:
 		return errTooManyParts
 	case !p.end():
 		return &entity.Error{Code: entity.Invalid, Msg: p.err.Error()}
@@ -91,31 +91,31 @@ func UnmarshalProto(b []byte, m proto.Message) error {
 		return err
 	}
 	if parseProto(b, m) != nil {
-		return notA(m)
+		return wrongTypeError(m)
 	}
 	return nil
 }
 
-func notA(m proto.Message) error {
+func wrongTypeError(m proto.Message) error {
 	return entity.Errorf(entity.Invalid, "the bytes are not a protobuf message %s", m.ProtoReflect().Descriptor().Name())
 }
 
-// unmarshalSound is UnmarshalProto with a memory budget, like unmarshalJSON. The library
-// has no such budget. So unmarshalSound refuses messages that only the library can read,
+// unmarshalChecked is UnmarshalProto with a memory budget, like unmarshalJSON. The library
+// has no such budget. So unmarshalChecked refuses messages that only the library can read,
 // which have groups or tags that are longer than necessary.
-func unmarshalSound(b []byte, m proto.Message, room *int) error {
+func unmarshalChecked(b []byte, m proto.Message, room *int) error {
 	if err := checkSize(b); err != nil {
 		return err
 	}
-	found := tally{room: *room}
-	sound := soundWithin(b, m, &found)
-	switch *room = found.room; {
+	found := scanStats{budget: *room}
+	sound := wellFormedWithin(b, m, &found)
+	switch *room = found.budget; {
 	case *room < 0, found.unknown > maxUnknown:
 		return errTooManyParts
 	case sound && found.stray: // Features store parts of requests, and would keep it past all their limits.
 		return entity.Errorf(entity.Invalid, "the request has a field that this server does not know")
 	case !sound || unmarshal(b, m) != nil:
-		return notA(m)
+		return wrongTypeError(m)
 	}
 	return nil
 }
@@ -123,45 +123,45 @@ func unmarshalSound(b []byte, m proto.Message, room *int) error {
 // parser converts a message from JSON to protobuf.
 type parser struct {
 	scanner
-	out  []byte
-	room int              // bytes that values may still take in memory in addition to their text
-	path [MaxDepth]*field // to the field that is being read
-	deep int              // length of path
+	out     []byte
+	budget  int                  // bytes that values may still take in memory in addition to their text
+	path    [MaxDepth]*fieldInfo // to the field that is being read
+	pathLen int                  // length of path
 }
 
-// wrong reports an error in the field that is being read.
-func (p *parser) wrong(format string, args ...any) {
+// fieldError reports an error in the field that is being read.
+func (p *parser) fieldError(format string, args ...any) {
 	if p.err == nil {
-		p.err = fmt.Errorf("%s %s", p.where(""), fmt.Sprintf(format, args...))
+		p.err = fmt.Errorf("%s %s", p.fieldPath(""), fmt.Sprintf(format, args...))
 	}
 }
 
-// where returns the path of a field of the message that is being read. Without a name
+// fieldPath returns the path of a field of the message that is being read. Without a name
 // it returns the path of the field that is being read.
-func (p *parser) where(name string) string {
-	if p.deep == 0 && name == "" {
+func (p *parser) fieldPath(name string) string {
+	if p.pathLen == 0 && name == "" {
 		return "the request"
 	}
 	var b strings.Builder
-	for _, f := range p.path[:p.deep] {
+	for _, f := range p.path[:p.pathLen] {
 		b.WriteString(f.name)
 		b.WriteByte('.')
 	}
 	return strings.TrimSuffix(b.String()+name, ".")
 }
 
-// begins checks the first byte of a value, so that a value of the wrong type is
+// expectStart checks the first byte of a value, so that a value of the wrong type is
 // reported as such and not as malformed JSON.
-func (p *parser) begins(with, what string) bool {
+func (p *parser) expectStart(with, what string) bool {
 	c := p.peek()
 	if p.err == nil && c != 0 && strings.IndexByte(with, c) < 0 {
-		p.wrong("must be %s", what)
+		p.fieldError("must be %s", what)
 	}
 	return p.err == nil
 }
 
-func (p *parser) message(pl *plan) {
-	if !p.begins("{", "an object") {
+func (p *parser) message(pl *messageInfo) {
+	if !p.expectStart("{", "an object") {
 		return
 	}
 	if pl.event {
@@ -174,9 +174,9 @@ func (p *parser) message(pl *plan) {
 		if f == nil {
 			continue
 		}
-		if both := set & f.rivals; both != 0 {
+		if both := set & f.oneofSiblings; both != 0 {
 			rival := pl.fields[bits.TrailingZeros64(both)]
-			p.err = fmt.Errorf("%s and %s cannot be used together", p.where(rival.name), p.where(f.name))
+			p.err = fmt.Errorf("%s and %s cannot be used together", p.fieldPath(rival.name), p.fieldPath(f.name))
 			return
 		}
 		set |= f.bit
@@ -189,18 +189,18 @@ const maxNameShown = 64
 
 // field reads a key and finds its field. It returns nil if the value is null or if
 // there is an error.
-func (p *parser) field(pl *plan, seen *uint64) *field {
+func (p *parser) field(pl *messageInfo, seen *uint64) *fieldInfo {
 	key := p.key()
 	if p.err != nil {
 		return nil
 	}
 	f := pl.byName[string(key)]
 	if f == nil {
-		p.err = fmt.Errorf("there is no field %q", p.where(string(key[:min(len(key), maxNameShown)])))
+		p.err = fmt.Errorf("there is no field %q", p.fieldPath(string(key[:min(len(key), maxNameShown)])))
 		return nil
 	}
 	if *seen&f.bit != 0 {
-		p.err = fmt.Errorf("%s occurs twice", p.where(f.name))
+		p.err = fmt.Errorf("%s occurs twice", p.fieldPath(f.name))
 		return nil
 	}
 	*seen |= f.bit
@@ -211,34 +211,34 @@ func (p *parser) field(pl *plan, seen *uint64) *field {
 }
 
 // value reads the value of a field.
-func (p *parser) value(f *field) {
-	p.path[p.deep] = f // path is long enough, because it has one entry for each open object.
-	p.deep++
+func (p *parser) value(f *fieldInfo) {
+	p.path[p.pathLen] = f // path is long enough, because it has one entry for each open object.
+	p.pathLen++
 	switch {
 	case !f.list:
 		p.element(f)
-	case p.begins("[", "an array"):
+	case p.expectStart("[", "an array"):
 		for more := p.enter('['); more; more = p.more(']') {
 			p.element(f)
 		}
 	}
-	p.deep--
+	p.pathLen--
 }
 
 // element reads one value and writes it after its tag.
-func (p *parser) element(f *field) {
-	if p.room -= f.price; p.room < 0 {
+func (p *parser) element(f *fieldInfo) {
+	if p.budget -= f.memoryCost; p.budget < 0 {
 		p.err = errTooManyParts
 		return
 	}
 	p.out = binary.AppendUvarint(p.out, f.tag)
-	if f.plan == nil {
+	if f.message == nil {
 		p.scalar(f)
 		return
 	}
 	mark := len(p.out)
 	p.out = append(p.out, 0)
-	p.message(f.plan)
+	p.message(f.message)
 	size := uint64(len(p.out) - mark - 1)
 	p.out[mark] = byte(size)
 	if size >= 0x80 {
@@ -249,16 +249,16 @@ func (p *parser) element(f *field) {
 	}
 }
 
-func (p *parser) scalar(f *field) {
+func (p *parser) scalar(f *fieldInfo) {
 	switch f.kind {
 	case protoreflect.StringKind:
-		if p.begins(`"`, "a string") {
+		if p.expectStart(`"`, "a string") {
 			p.bytes(p.str())
 		}
 	case protoreflect.BytesKind:
 		p.bytes(p.base64())
 	case protoreflect.BoolKind:
-		if p.begins("tf", "true or false") {
+		if p.expectStart("tf", "true or false") {
 			p.varint(protowire.EncodeBool(p.boolean()))
 		}
 	case protoreflect.EnumKind:
@@ -298,7 +298,7 @@ const numeric = "-0123456789"
 
 // digits reads a number, which may be written as a string.
 func (p *parser) digits(what string) []byte {
-	if !p.begins(numeric+`"`, what) {
+	if !p.expectStart(numeric+`"`, what) {
 		return nil
 	}
 	if p.peek() != '"' {
@@ -306,14 +306,14 @@ func (p *parser) digits(what string) []byte {
 	}
 	text := p.str()
 	if p.err == nil && (len(text) == 0 || numberSize(text) != len(text)) {
-		p.wrong("must be %s", what)
+		p.fieldError("must be %s", what)
 	}
 	return text
 }
 
-// whole reads the digits of a whole number. 5.0 is accepted, because some languages
+// integerDigits reads the digits of a whole number. 5.0 is accepted, because some languages
 // have only floats; exponents are not.
-func (p *parser) whole() []byte {
+func (p *parser) integerDigits() []byte {
 	text := p.digits("a whole number")
 	if dot := bytes.IndexByte(text, '.'); dot > 0 && len(bytes.Trim(text[dot+1:], "0")) == 0 {
 		text = text[:dot]
@@ -322,21 +322,21 @@ func (p *parser) whole() []byte {
 }
 
 func (p *parser) uint(bits int) uint64 {
-	text := p.whole()
+	text := p.integerDigits()
 	if string(text) == "-0" {
 		return 0
 	}
 	n, err := strconv.ParseUint(string(text), 10, bits)
 	if err != nil {
-		p.wrong("must be a whole number from 0 to %d", uint64(math.MaxUint64)>>(64-bits))
+		p.fieldError("must be a whole number from 0 to %d", uint64(math.MaxUint64)>>(64-bits))
 	}
 	return n
 }
 
 func (p *parser) int(bits int) int64 {
-	n, err := strconv.ParseInt(string(p.whole()), 10, bits)
+	n, err := strconv.ParseInt(string(p.integerDigits()), 10, bits)
 	if err != nil {
-		p.wrong("must be a whole number of %d bits", bits)
+		p.fieldError("must be a whole number of %d bits", bits)
 	}
 	return n
 }
@@ -357,13 +357,13 @@ func (p *parser) float(bits int) float64 {
 	}
 	f, err := strconv.ParseFloat(string(p.digits("a number")), bits)
 	if err != nil {
-		p.wrong("must be a number of %d bits", bits)
+		p.fieldError("must be a number of %d bits", bits)
 	}
 	return f
 }
 
-func (p *parser) enum(f *field) protoreflect.EnumNumber {
-	if !p.begins(numeric+`"`, "the name of a value") {
+func (p *parser) enum(f *fieldInfo) protoreflect.EnumNumber {
+	if !p.expectStart(numeric+`"`, "the name of a value") {
 		return 0
 	}
 	if p.peek() != '"' {
@@ -378,14 +378,14 @@ func (p *parser) enum(f *field) protoreflect.EnumNumber {
 	for i := range values.Len() {
 		names = append(names, string(values.Get(i).Name()))
 	}
-	p.wrong("must be one of %s", strings.Join(names, ", "))
+	p.fieldError("must be one of %s", strings.Join(names, ", "))
 	return 0
 }
 
 // base64 reads bytes in the standard or in the URL-safe alphabet, with or without
 // padding.
 func (p *parser) base64() []byte {
-	if !p.begins(`"`, "bytes in base64") {
+	if !p.expectStart(`"`, "bytes in base64") {
 		return nil
 	}
 	text := p.str()
@@ -398,14 +398,14 @@ func (p *parser) base64() []byte {
 	}
 	out, err := enc.AppendDecode(make([]byte, 0, enc.DecodedLen(len(text))), text)
 	if err != nil {
-		p.wrong("must be bytes in base64")
+		p.fieldError("must be bytes in base64")
 	}
 	return out
 }
 
 // event reads an Event as AppendJSON writes it: its type is a name and its body an
 // object of that type.
-func (p *parser) event(pl *plan) {
+func (p *parser) event(pl *messageInfo) {
 	var seen uint64
 	var number uint32
 	body := -1 // offset of the body
@@ -424,13 +424,13 @@ func (p *parser) event(pl *plan) {
 		}
 	}
 	if p.err == nil && number == 0 {
-		p.wrong("must have a type")
+		p.fieldError("must have a type")
 	}
 	if p.err != nil || body < 0 {
 		return
 	}
 	t := bodies().byNumber[number]
-	bodyPlan, err := planOf(t.Descriptor())
+	bodyPlan, err := messageInfoOf(t.Descriptor())
 	if err != nil {
 		p.err = err
 		return
@@ -440,21 +440,21 @@ func (p *parser) event(pl *plan) {
 	p.i = body
 	p.depth++
 	f := *pl.byName["body"]
-	f.plan = bodyPlan
+	f.message = bodyPlan
 	p.value(&f)
 	p.depth--
 	p.i = after
 }
 
-func (p *parser) eventType(f *field) uint32 {
-	if !p.begins(`"`, "the name of a type of event") {
+func (p *parser) eventType(f *fieldInfo) uint32 {
+	if !p.expectStart(`"`, "the name of a type of event") {
 		return 0
 	}
 	name := p.str()
 	number, known := bodies().byName[string(name)]
 	if !known {
 		if p.err == nil {
-			p.err = fmt.Errorf("%s must be the name of a type of event", p.where(f.name))
+			p.err = fmt.Errorf("%s must be the name of a type of event", p.fieldPath(f.name))
 		}
 		return 0
 	}

@@ -22,10 +22,10 @@ type scanner struct {
 	max   int // of depth
 	err   error
 
-	// halves means that half of a surrogate pair is accepted and replaced with U+FFFD. It
+	// loneSurrogates means that half of a surrogate pair is accepted and replaced with U+FFFD. It
 	// is set for commands, because a client may cut a text in the middle of an emoji. That
 	// must not end the session. At most the request with this text fails.
-	halves bool
+	loneSurrogates bool
 }
 
 // fail reports an error at the current byte.
@@ -185,7 +185,7 @@ func (s *scanner) unescape(raw []byte, start int) []byte {
 			s.i = start + i
 			s.fail("an escape is malformed")
 			return nil
-		case r == half && !s.halves:
+		case r == loneSurrogate && !s.loneSurrogates:
 			s.i = start + i
 			s.fail("a text contains half of a character; it may have been cut in the middle of an emoji")
 			return nil
@@ -196,9 +196,9 @@ func (s *scanner) unescape(raw []byte, start int) []byte {
 	return out
 }
 
-// half stands for half of a surrogate pair, which is not a character. utf8.AppendRune
+// loneSurrogate stands for half of a surrogate pair, which is not a character. utf8.AppendRune
 // writes it as U+FFFD.
-const half rune = -1
+const loneSurrogate rune = -1
 
 // unescapeRune resolves the escape at the beginning of b. A size of 0 means that the
 // escape is malformed.
@@ -226,7 +226,7 @@ func unescapeRune(b []byte) (r rune, size int) {
 	}
 	low, ok := hexRune(b[6:])
 	if r = utf16.DecodeRune(r, low); !ok || r == utf8.RuneError {
-		return half, 6
+		return loneSurrogate, 6
 	}
 	return r, 12
 }

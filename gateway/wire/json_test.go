@@ -36,7 +36,7 @@ func TestEveryMessageCanBePayload(t *testing.T) {
 		t.Fatalf("only %d messages are registered", len(types))
 	}
 	for _, mt := range types {
-		if _, err := planOf(mt.Descriptor()); err != nil {
+		if _, err := messageInfoOf(mt.Descriptor()); err != nil {
 			t.Error(err)
 		}
 	}

@@ -13,73 +13,73 @@ import (
 	"kith/actors/pb"
 )
 
-// A plan describes a message type for reading and writing it as JSON. It is made once
+// A messageInfo describes a message type for reading and writing it as JSON. It is made once
 // for each type.
-type plan struct {
-	name    string
-	fields  []*field          // in the order of their declaration
-	turns   []*field          // fields in the order in which they are written; a oneof appears once, as its first member
-	size    int               // bytes that the empty message takes in memory
-	byName  map[string]*field // by proto name and by lowerCamelCase
-	event   bool              // this is pb.Event, whose type and body are written in readable form
-	content bool              // this is pb.Content, to which newer clients may add types and fields
+type messageInfo struct {
+	name       string
+	fields     []*fieldInfo          // in the order of their declaration
+	writeOrder []*fieldInfo          // fields in the order in which they are written; a oneof appears once, as its first member
+	size       int                   // bytes that the empty message takes in memory
+	byName     map[string]*fieldInfo // by proto name and by lowerCamelCase
+	event      bool                  // this is pb.Event, whose type and body are written in readable form
+	content    bool                  // this is pb.Content, to which newer clients may add types and fields
 }
 
-// field is a field of a message.
-type field struct {
-	desc   protoreflect.FieldDescriptor
-	number protoreflect.FieldNumber
-	name   string
-	key    string // `"name":`
-	tag    uint64 // before each value in protobuf; lists are written unpacked
-	bit    uint64 // identifies this field in the bit sets of its message
-	rivals uint64 // the other members of its oneof
-	kind   protoreflect.Kind
-	list   bool
-	text   bool                         // a string, or a list of them
-	price  int                          // bytes that one value takes in memory in addition to its text
-	plan   *plan                        // of a message
-	enum   protoreflect.EnumDescriptor  // of an enum
-	oneof  protoreflect.OneofDescriptor // nil if the field is not a member of one
+// fieldInfo is a field of a message.
+type fieldInfo struct {
+	desc          protoreflect.FieldDescriptor
+	number        protoreflect.FieldNumber
+	name          string
+	key           string // `"name":`
+	tag           uint64 // before each value in protobuf; lists are written unpacked
+	bit           uint64 // identifies this field in the bit sets of its message
+	oneofSiblings uint64 // the other members of its oneof
+	kind          protoreflect.Kind
+	list          bool
+	text          bool                         // a string, or a list of them
+	memoryCost    int                          // bytes that one value takes in memory in addition to its text
+	message       *messageInfo                 // of a message
+	enum          protoreflect.EnumDescriptor  // of an enum
+	oneof         protoreflect.OneofDescriptor // nil if the field is not a member of one
 }
 
 // maxFields bounds the fields of a message, so that a set of them fits into a uint64.
 const maxFields = 64
 
-// plans is shared by all goroutines. A plan never changes once it is stored.
-var plans sync.Map // protoreflect.MessageDescriptor → *plan
+// messageInfos is shared by all goroutines. A plan never changes once it is stored.
+var messageInfos sync.Map // protoreflect.MessageDescriptor → *plan
 
-func planOf(d protoreflect.MessageDescriptor) (*plan, error) {
-	if p, ok := plans.Load(d); ok {
-		return p.(*plan), nil
+func messageInfoOf(d protoreflect.MessageDescriptor) (*messageInfo, error) {
+	if p, ok := messageInfos.Load(d); ok {
+		return p.(*messageInfo), nil
 	}
-	made := planner{}
-	p, err := made.plan(d)
+	made := infoBuilder{}
+	mi, err := made.message(d)
 	if err != nil {
 		return nil, err
 	}
-	for d, p := range made {
-		plans.Store(d, p)
+	for d, mi := range made {
+		messageInfos.Store(d, mi)
 	}
-	return p, nil
+	return mi, nil
 }
 
-// planner has the plans that are being made. It is needed because message types may contain
+// infoBuilder has the plans that are being made. It is needed because message types may contain
 // each other.
-type planner map[protoreflect.MessageDescriptor]*plan
+type infoBuilder map[protoreflect.MessageDescriptor]*messageInfo
 
-func (made planner) plan(d protoreflect.MessageDescriptor) (*plan, error) {
-	if p := made[d]; p != nil {
-		return p, nil
+func (made infoBuilder) message(d protoreflect.MessageDescriptor) (*messageInfo, error) {
+	if mi := made[d]; mi != nil {
+		return mi, nil
 	}
 	all := d.Fields()
 	if all.Len() > maxFields {
 		return nil, fmt.Errorf("%s has more than %d fields", d.FullName(), maxFields)
 	}
-	p := &plan{name: string(d.Name()), byName: make(map[string]*field, 2*all.Len()), size: sizeOf(d)}
-	p.event = d == (*pb.Event)(nil).ProtoReflect().Descriptor()
-	p.content = d == (*pb.Content)(nil).ProtoReflect().Descriptor()
-	made[d] = p
+	mi := &messageInfo{name: string(d.Name()), byName: make(map[string]*fieldInfo, 2*all.Len()), size: sizeOf(d)}
+	mi.event = d == (*pb.Event)(nil).ProtoReflect().Descriptor()
+	mi.content = d == (*pb.Content)(nil).ProtoReflect().Descriptor()
+	made[d] = mi
 	members := map[protoreflect.OneofDescriptor]uint64{}
 	for i := range all.Len() {
 		f, err := made.field(all.Get(i))
@@ -87,46 +87,46 @@ func (made planner) plan(d protoreflect.MessageDescriptor) (*plan, error) {
 			return nil, err
 		}
 		f.bit = 1 << i
-		p.fields = append(p.fields, f)
-		p.byName[f.name], p.byName[f.desc.JSONName()] = f, f
+		mi.fields = append(mi.fields, f)
+		mi.byName[f.name], mi.byName[f.desc.JSONName()] = f, f
 		if f.oneof == nil || members[f.oneof] == 0 {
-			p.turns = append(p.turns, f)
+			mi.writeOrder = append(mi.writeOrder, f)
 		}
 		if f.oneof != nil {
 			members[f.oneof] |= f.bit
 		}
 	}
-	for _, f := range p.fields {
-		f.rivals = members[f.oneof] &^ f.bit
+	for _, f := range mi.fields {
+		f.oneofSiblings = members[f.oneof] &^ f.bit
 	}
-	return p, nil
+	return mi, nil
 }
 
-func (made planner) field(d protoreflect.FieldDescriptor) (*field, error) {
+func (made infoBuilder) field(d protoreflect.FieldDescriptor) (*fieldInfo, error) {
 	if d.IsMap() || d.Kind() == protoreflect.GroupKind {
 		return nil, fmt.Errorf("%s is a map or a group, which payloads do not have", d.FullName())
 	}
-	f := &field{desc: d, number: d.Number(), name: string(d.Name()), kind: d.Kind(), list: d.IsList(), enum: d.Enum()}
+	f := &fieldInfo{desc: d, number: d.Number(), name: string(d.Name()), kind: d.Kind(), list: d.IsList(), enum: d.Enum()}
 	f.text = f.kind == protoreflect.StringKind
 	f.key = `"` + f.name + `":`
 	f.tag = protowire.EncodeTag(d.Number(), wireType(d.Kind()))
 	if o := d.ContainingOneof(); o != nil && !o.IsSynthetic() {
 		f.oneof = o
 	}
-	f.price = placeBytes
+	f.memoryCost = slotBytes
 	var err error
 	if d.Message() != nil {
-		if f.plan, err = made.plan(d.Message()); err == nil {
-			f.price += f.plan.size
+		if f.message, err = made.message(d.Message()); err == nil {
+			f.memoryCost += f.message.size
 		}
 	}
 	return f, err
 }
 
-// placeBytes is the memory that one value takes in its message. This is the size of the
+// slotBytes is the memory that one value takes in its message. This is the size of the
 // header of a string or slice, doubled because a growing list may reserve twice the memory
 // that it needs.
-const placeBytes = 2 * 24
+const slotBytes = 2 * 24
 
 // sizeOf returns the size of an empty message in memory.
 func sizeOf(d protoreflect.MessageDescriptor) int {
@@ -155,10 +155,10 @@ func wireType(k protoreflect.Kind) protowire.Type {
 
 // member returns the field to write at the position of f: f itself, or the member of its
 // oneof that is set. It returns nil if there is nothing to write.
-func (p *plan) member(f *field, m protoreflect.Message) *field {
+func (mi *messageInfo) member(f *fieldInfo, m protoreflect.Message) *fieldInfo {
 	if f.oneof != nil {
 		if set := m.WhichOneof(f.oneof); set != nil {
-			return p.fields[set.Index()]
+			return mi.fields[set.Index()]
 		}
 		return nil
 	}

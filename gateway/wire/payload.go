@@ -71,7 +71,7 @@ func (p Payload) UnmarshalRequest(b []byte, m proto.Message) (size int, err erro
 	case p == JSONPayload:
 		err = unmarshalJSON(b, m, &room)
 	default:
-		err = unmarshalSound(b, m, &room)
+		err = unmarshalChecked(b, m, &room)
 	}
 	return len(b) + MaxPartsBytes - room, err
 }

@@ -25,7 +25,7 @@ func appendProto(dst []byte, m proto.Message) ([]byte, error) {
 	if fast, ok := m.(entity.Message); ok {
 		mark, size := len(dst), fast.SizeVT()
 		out := slices.Grow(dst, size)[:mark+size]
-		if _, err := fast.MarshalToSizedBufferVT(out[mark:]); err == nil && sound(out[mark:], m) {
+		if _, err := fast.MarshalToSizedBufferVT(out[mark:]); err == nil && wellFormed(out[mark:], m) {
 			return out, nil
 		}
 	}
@@ -39,7 +39,7 @@ func appendProto(dst []byte, m proto.Message) ([]byte, error) {
 // parseProto reads a message from protobuf. Strings must be UTF-8 and messages
 // nested at most MaxDepth deep.
 func parseProto(b []byte, m proto.Message) error {
-	if fast, ok := m.(entity.Message); ok && sound(b, m) {
+	if fast, ok := m.(entity.Message); ok && wellFormed(b, m) {
 		proto.Reset(m)
 		if fast.UnmarshalVT(b) == nil {
 			return nil
@@ -48,26 +48,26 @@ func parseProto(b []byte, m proto.Message) error {
 	return (proto.UnmarshalOptions{RecursionLimit: MaxDepth}).Unmarshal(b, m)
 }
 
-// sound reports whether generated code can safely read b as a message of m's type.
+// wellFormed reports whether generated code can safely read b as a message of m's type.
 // False does not mean that b is invalid: the library may still accept it.
-func sound(b []byte, m proto.Message) bool {
-	return soundWithin(b, m, &tally{room: math.MaxInt})
+func wellFormed(b []byte, m proto.Message) bool {
+	return wellFormedWithin(b, m, &scanStats{budget: math.MaxInt})
 }
 
-// A tally is what a look at the bytes of a message finds.
-type tally struct {
-	room    int  // for the memory that the message takes in addition to its own bytes; negative: it was too small
+// A scanStats is what a look at the bytes of a message finds.
+type scanStats struct {
+	budget  int  // for the memory that the message takes in addition to its own bytes; negative: it was too small
 	unknown int  // fields
 	stray   bool // one of those is outside of a Content
 }
 
-// soundWithin is sound with a memory budget.
-func soundWithin(b []byte, m proto.Message, t *tally) bool {
-	p, err := planOf(m.ProtoReflect().Descriptor())
-	return err == nil && p.sound(b, MaxDepth, t)
+// wellFormedWithin is sound with a memory budget.
+func wellFormedWithin(b []byte, m proto.Message, t *scanStats) bool {
+	mi, err := messageInfoOf(m.ProtoReflect().Descriptor())
+	return err == nil && mi.wellFormed(b, MaxDepth, t)
 }
 
-func (p *plan) sound(b []byte, depth int, t *tally) bool {
+func (mi *messageInfo) wellFormed(b []byte, depth int, t *scanStats) bool {
 	stray := t.stray
 	if depth == 0 {
 		return false
@@ -78,13 +78,13 @@ func (p *plan) sound(b []byte, depth int, t *tally) bool {
 			return false
 		}
 		b = b[size:]
-		f := p.numbered(number)
+		f := mi.fieldByNumber(number)
 		if f != nil {
-			t.room -= f.price
+			t.budget -= f.memoryCost
 		} else {
 			t.unknown, t.stray = t.unknown+1, true
 		}
-		if t.room < 0 {
+		if t.budget < 0 {
 			return false
 		}
 		if kind != protowire.BytesType {
@@ -95,20 +95,20 @@ func (p *plan) sound(b []byte, depth int, t *tally) bool {
 			continue
 		}
 		value, size := protowire.ConsumeBytes(b)
-		if size < 0 || !f.sound(value, depth, t) {
+		if size < 0 || !f.wellFormed(value, depth, t) {
 			return false
 		}
 		b = b[size:]
 	}
-	if p.content {
+	if mi.content {
 		t.stray = stray
 	}
 	return true
 }
 
-// numbered returns the field with this number, or nil.
-func (p *plan) numbered(n protowire.Number) *field {
-	for _, f := range p.fields {
+// fieldByNumber returns the field with this number, or nil.
+func (mi *messageInfo) fieldByNumber(n protowire.Number) *fieldInfo {
+	for _, f := range mi.fields {
 		if f.number == n {
 			return f
 		}
@@ -116,19 +116,19 @@ func (p *plan) numbered(n protowire.Number) *field {
 	return nil
 }
 
-// sound reports whether the value of a length-delimited field is sound. An unknown field
+// wellFormed reports whether the value of a length-delimited field is sound. An unknown field
 // (nil) is always sound, because it is stored without being read.
-func (f *field) sound(value []byte, depth int, t *tally) bool {
+func (f *fieldInfo) wellFormed(value []byte, depth int, t *scanStats) bool {
 	switch {
 	case f == nil:
 		return true
-	case f.plan != nil:
-		return f.plan.sound(value, depth-1, t)
+	case f.message != nil:
+		return f.message.wellFormed(value, depth-1, t)
 	case f.text:
 		return utf8.Valid(value)
 	case f.list && f.kind != protoreflect.BytesKind:
-		t.room -= packedBytes * len(value) // There are at most as many numbers as bytes.
-		return t.room >= 0
+		t.budget -= packedBytes * len(value) // There are at most as many numbers as bytes.
+		return t.budget >= 0
 	}
 	return true
 }

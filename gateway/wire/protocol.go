@@ -67,7 +67,7 @@ func (p Protocol) Commands(message []byte) iter.Seq2[*protocol.Command, error] {
 			yield(nil, malformed("a message must have at least one command"))
 			return
 		}
-		slate := slates.Get().(*slate)
+		slate := commandBuffers.Get().(*commandBuffer)
 		defer slate.release()
 		for n := 0; len(message) > 0; n++ {
 			if n == MaxCommands {
@@ -91,21 +91,21 @@ func (p Protocol) Commands(message []byte) iter.Seq2[*protocol.Command, error] {
 	}
 }
 
-// A slate is the memory of the command that is being handled. It saves a sixth of the garbage of a message.
-type slate struct {
+// A commandBuffer is the memory of the command that is being handled. It saves a sixth of the garbage of a message.
+type commandBuffer struct {
 	command protocol.Command
 	rpc     protocol.RPCRequest
 }
 
-var slates = sync.Pool{New: func() any { return new(slate) }}
+var commandBuffers = sync.Pool{New: func() any { return new(commandBuffer) }}
 
-func (r *slate) release() {
-	*r = slate{}
-	slates.Put(r)
+func (r *commandBuffer) release() {
+	*r = commandBuffer{}
+	commandBuffers.Put(r)
 }
 
-// Keep returns a copy of a command that stays valid.
-func Keep(c *protocol.Command) *protocol.Command {
+// CloneCommand returns a copy of a command that stays valid.
+func CloneCommand(c *protocol.Command) *protocol.Command {
 	kept := &protocol.Command{
 		Id: c.Id, Connect: c.Connect, Subscribe: c.Subscribe, Unsubscribe: c.Unsubscribe, Refresh: c.Refresh, Send: c.Send, Ping: c.Ping,
 		Publish: c.Publish, Presence: c.Presence, PresenceStats: c.PresenceStats, History: c.History, SubRefresh: c.SubRefresh,
@@ -117,7 +117,7 @@ func Keep(c *protocol.Command) *protocol.Command {
 }
 
 // next splits the first command off the message.
-func (p Protocol) next(message []byte, r *slate) (cmd *protocol.Command, rest []byte, err error) {
+func (p Protocol) next(message []byte, r *commandBuffer) (cmd *protocol.Command, rest []byte, err error) {
 	if p == JSON {
 		line, rest, _ := bytes.Cut(message, []byte{'\n'})
 		cmd, err = parseJSONCommand(line)
@@ -135,11 +135,11 @@ func (p Protocol) next(message []byte, r *slate) (cmd *protocol.Command, rest []
 // IsPong reports whether a command is the answer to a ping, which is an empty command.
 func IsPong(c *protocol.Command) bool {
 	return c.Id == 0 && c.Connect == nil && c.Subscribe == nil && c.Unsubscribe == nil && c.Rpc == nil &&
-		c.Refresh == nil && c.Send == nil && c.Ping == nil && !Unserved(c)
+		c.Refresh == nil && c.Send == nil && c.Ping == nil && !Unsupported(c)
 }
 
-// Unserved reports whether Kith does not support the command. Such a command gets error
+// Unsupported reports whether Kith does not support the command. Such a command gets error
 // 108.
-func Unserved(c *protocol.Command) bool {
+func Unsupported(c *protocol.Command) bool {
 	return c.Publish != nil || c.Presence != nil || c.PresenceStats != nil || c.History != nil || c.SubRefresh != nil
 }

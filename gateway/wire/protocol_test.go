@@ -21,7 +21,7 @@ func commands(p Protocol, message []byte) (all []*protocol.Command, err error) {
 		if err != nil {
 			return all, err
 		}
-		all = append(all, Keep(c))
+		all = append(all, CloneCommand(c))
 	}
 	return all, nil
 }
@@ -88,13 +88,13 @@ func TestUnservedCommands(t *testing.T) {
 	} {
 		for _, p := range bothProtocols {
 			got, err := commands(p, must(appendCommand(nil, p, want)))
-			if err != nil || len(got) != 1 || !Unserved(got[0]) || IsPong(got[0]) || got[0].Id != 1 {
+			if err != nil || len(got) != 1 || !Unsupported(got[0]) || IsPong(got[0]) || got[0].Id != 1 {
 				t.Errorf("%v %v: got %v, %v", p, want, got, err)
 			}
 		}
 	}
 	for _, c := range served {
-		if Unserved(c) {
+		if Unsupported(c) {
 			t.Errorf("%v is served", c)
 		}
 		if pong := c == served[0]; IsPong(c) != pong {

@@ -16,27 +16,27 @@ import (
 // caller decides whether to trust the proxy.
 
 const (
-	preambleHead = 16 // bytes; the last two are the length of the rest
-	// maxPreambleBytes bounds a preamble. 4 KiB: some proxies include the client's
+	proxyHeaderPrefix = 16 // bytes; the last two are the length of the rest
+	// maxProxyHeaderBytes bounds a preamble. 4 KiB: some proxies include the client's
 	// certificate, which may have 2 KiB.
-	maxPreambleBytes = 4 << 10
+	maxProxyHeaderBytes = 4 << 10
 )
 
-// ParsePreamble reads the PROXY protocol header at the beginning of a connection. n is
+// ParseProxyHeader reads the PROXY protocol header at the beginning of a connection. n is
 // its size, or 0 if there is none. If b has fewer than n bytes, read that many and call
 // again. The zero Addr means that the proxy opened the connection for itself.
-func ParsePreamble(b []byte) (client netip.Addr, n int, err error) {
+func ParseProxyHeader(b []byte) (client netip.Addr, n int, err error) {
 	begun := min(len(b), len(proxyproto.SIGV2))
 	switch {
 	case !bytes.Equal(b[:begun], proxyproto.SIGV2[:begun]):
 		return client, 0, nil
-	case len(b) < preambleHead:
-		return client, preambleHead, nil
+	case len(b) < proxyHeaderPrefix:
+		return client, proxyHeaderPrefix, nil
 	}
-	n = preambleHead + int(binary.BigEndian.Uint16(b[preambleHead-2:]))
+	n = proxyHeaderPrefix + int(binary.BigEndian.Uint16(b[proxyHeaderPrefix-2:]))
 	switch {
-	case n > maxPreambleBytes:
-		return client, n, fmt.Errorf("the PROXY protocol header has %d bytes; at most %d are allowed", n, maxPreambleBytes)
+	case n > maxProxyHeaderBytes:
+		return client, n, fmt.Errorf("the PROXY protocol header has %d bytes; at most %d are allowed", n, maxProxyHeaderBytes)
 	case len(b) < n:
 		return client, n, nil
 	}

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// preambleOf returns a PROXY protocol header. rest is what follows the signature, in
+// proxyHeader returns a PROXY protocol header. rest is what follows the signature, in
 // hex.
-func preambleOf(rest string) []byte {
+func proxyHeader(rest string) []byte {
 	b, err := hex.DecodeString(strings.ReplaceAll("0d0a0d0a 000d0a51 5549540a"+rest, " ", ""))
 	if err != nil {
 		panic(err)
@@ -46,8 +46,8 @@ func TestParsePreamble(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			b := preambleOf(c.rest)
-			got, n, err := ParsePreamble(append(bytes.Clone(b), "GET /"...))
+			b := proxyHeader(c.rest)
+			got, n, err := ParseProxyHeader(append(bytes.Clone(b), "GET /"...))
 			if (err != nil) != c.fails {
 				t.Fatalf("error = %v", err)
 			}
@@ -62,32 +62,32 @@ func TestParsePreamble(t *testing.T) {
 				t.Errorf("client = %v in %d bytes, want %v in %d", got, n, want, len(b))
 			}
 			for i := range b {
-				if _, n, err := ParsePreamble(b[:i]); err != nil || n <= i {
+				if _, n, err := ParseProxyHeader(b[:i]); err != nil || n <= i {
 					t.Fatalf("after %d bytes: n = %d, %v, want more to be needed", i, n, err)
 				}
 			}
 		})
 	}
 	for _, other := range []string{"GET / HTTP/1.1\r\n", "\r\n\r\nGET / ", "\x0d\x0a\x0d", "PROXY TCP4 1.2.3.4 5.6.7.8 1 2\r\n"} {
-		_, n, err := ParsePreamble([]byte(other))
-		if begins := strings.HasPrefix(string(preambleOf("")), other); err != nil || (n == 0) == begins {
+		_, n, err := ParseProxyHeader([]byte(other))
+		if begins := strings.HasPrefix(string(proxyHeader("")), other); err != nil || (n == 0) == begins {
 			t.Errorf("%q: %d bytes, %v", other, n, err)
 		}
 	}
 }
 
-func FuzzParsePreamble(f *testing.F) {
+func FuzzParseProxyHeader(f *testing.F) {
 	for _, rest := range []string{fromV4, fromV6, "20 00 0000", "21 11 ffff", "21 31 00d8"} {
-		f.Add(preambleOf(rest))
+		f.Add(proxyHeader(rest))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		client, n, err := ParsePreamble(b)
+		client, n, err := ParseProxyHeader(b)
 		switch {
 		case err != nil || n > len(b):
 			if client.IsValid() {
 				t.Errorf("%x: a client from an incomplete or malformed header", b)
 			}
-		case client.IsValid() && n < preambleHead+2*client.BitLen()/8:
+		case client.IsValid() && n < proxyHeaderPrefix+2*client.BitLen()/8:
 			t.Errorf("%x: %v in %d bytes", b, client, n)
 		}
 	})

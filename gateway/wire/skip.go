@@ -6,30 +6,30 @@ import (
 	"math/bits"
 )
 
-// MaxSkimmedBytes bounds a message that is too large to be processed and is skipped
+// MaxSkippedBytes bounds a message that is too large to be processed and is skipped
 // instead. 1 MiB covers a large text that somebody pasted by mistake. After a larger
 // message the connection is closed and the client must not reconnect, because it would send
 // the message again each time.
-const MaxSkimmedBytes = 1 << 20
+const MaxSkippedBytes = 1 << 20
 
-// maxSkimmedFrames bounds the frames of such a message. Otherwise 170,000 empty ones would cost as little as one request.
-const maxSkimmedFrames = 4096
+// maxSkippedFrames bounds the frames of such a message. Otherwise 170,000 empty ones would cost as little as one request.
+const maxSkippedFrames = 4096
 
-// An Oversize is the error for a message that was too large and was skipped. The connection
+// An OversizeError is the error for a message that was too large and was skipped. The connection
 // stays open. The caller must refuse only the commands of that message.
-type Oversize struct {
+type OversizeError struct {
 	IDs   []uint32 // of its commands, in order; there is at least one
 	Limit int      // maximum number of bytes of a message
 }
 
-func (o *Oversize) Error() string {
+func (o *OversizeError) Error() string {
 	return fmt.Sprintf("a request may have at most %d KiB; split it into smaller requests", o.Limit>>10)
 }
 
-// A skim skips a message that is too large. It keeps only the ids of the message's
+// A skipper skips a message that is too large. It keeps only the ids of the message's
 // commands, so that they can be refused.
-type skim struct {
-	ids    finder
+type skipper struct {
+	ids    idScanner
 	size   int // bytes of the message so far, and of its frames' headers
 	frames int
 	left   int    // bytes of the current frame that are still to come
@@ -38,29 +38,29 @@ type skim struct {
 	last   bool   // that frame ends the message
 }
 
-// A finder finds the ids of commands in a message that arrives in parts.
-type finder interface {
+// A idScanner finds the ids of commands in a message that arrives in parts.
+type idScanner interface {
 	read(b []byte)
 	// found returns the ids once the whole message was read. It returns none if the
 	// message was malformed or if no command had an id.
 	found() []uint32
 }
 
-func newSkim(op Opcode) *skim {
+func newSkipper(op Opcode) *skipper {
 	if op == Text {
-		return &skim{ids: new(jsonIDs)}
+		return &skipper{ids: new(jsonIDScanner)}
 	}
-	return &skim{ids: new(protobufIDs)}
+	return &skipper{ids: new(protobufIDScanner)}
 }
 
 // begin starts a frame with length bytes after its header.
-func (s *skim) begin(header, length int, key uint32, last bool) {
+func (s *skipper) begin(header, length int, key uint32, last bool) {
 	s.size, s.frames = s.size+header+length, s.frames+1
 	s.left, s.key, s.last, s.within = length, key, last, true
 }
 
-// pass skips the part of the frame that is in b, and returns its size.
-func (s *skim) pass(b []byte) (n int) {
+// skip skips the part of the frame that is in b, and returns its size.
+func (s *skipper) skip(b []byte) (n int) {
 	n = min(s.left, len(b))
 	mask(b[:n], s.key)
 	s.key = bits.RotateLeft32(s.key, -8*(n%maskBytes))
@@ -72,7 +72,7 @@ func (s *skim) pass(b []byte) (n int) {
 
 // end returns the error for the skipped message: an *Oversize, or an *Error if its
 // commands cannot be refused one by one.
-func (s *skim) end(limit int) error {
+func (s *skipper) end(limit int) error {
 	ids := s.ids.found()
 	switch {
 	case len(ids) == 0:
@@ -80,20 +80,20 @@ func (s *skim) end(limit int) error {
 	case len(ids) > MaxCommands:
 		return tooManyCommands()
 	}
-	return &Oversize{IDs: ids, Limit: limit}
+	return &OversizeError{IDs: ids, Limit: limit}
 }
 
-// remember adds an id unless it is 0. It stops at MaxCommands+1 ids, which is enough to
+// appendID adds an id unless it is 0. It stops at MaxCommands+1 ids, which is enough to
 // see that there are too many.
-func remember(ids []uint32, id uint64) []uint32 {
+func appendID(ids []uint32, id uint64) []uint32 {
 	if id == 0 || len(ids) > MaxCommands {
 		return ids
 	}
 	return append(ids, uint32(min(id, math.MaxUint32)))
 }
 
-// jsonIDs finds the ids of commands in JSON: the member "id" of each top-level object.
-type jsonIDs struct {
+// jsonIDScanner finds the ids of commands in JSON: the member "id" of each top-level object.
+type jsonIDScanner struct {
 	ids     []uint32
 	id      uint64
 	depth   int
@@ -104,11 +104,11 @@ type jsonIDs struct {
 	value   bool    // the top-level object is at a value, not at a key
 }
 
-func (j *jsonIDs) read(b []byte) {
+func (j *jsonIDScanner) read(b []byte) {
 	for len(b) > 0 {
 		if j.text && !j.escaped && !j.atKey() {
 			// Nearly every message that is too large has one long text. Skipping the text
-			// here reduces the CPU time for 1 MiB from 2.1 to 1.1 ms (BenchmarkSkim).
+			// here reduces the CPU time for 1 MiB from 2.1 to 1.1 ms (BenchmarkSkip).
 			n := 0
 			for n < len(b) && b[n] != '"' && b[n] != '\\' {
 				n++
@@ -133,7 +133,7 @@ func (j *jsonIDs) read(b []byte) {
 			j.depth++
 		case '}', ']':
 			if j.depth--; j.depth == 0 {
-				j.ids = remember(j.ids, j.id)
+				j.ids = appendID(j.ids, j.id)
 				j.id, j.value = 0, false
 			}
 		case ':':
@@ -149,10 +149,10 @@ func (j *jsonIDs) read(b []byte) {
 }
 
 // atKey reports whether a string at this position is a key of the top-level object.
-func (j *jsonIDs) atKey() bool { return j.depth == 1 && !j.value }
+func (j *jsonIDScanner) atKey() bool { return j.depth == 1 && !j.value }
 
 // character reads one character of a string.
-func (j *jsonIDs) character(c byte) {
+func (j *jsonIDScanner) character(c byte) {
 	switch {
 	case j.escaped:
 		j.escaped = false
@@ -168,37 +168,37 @@ func (j *jsonIDs) character(c byte) {
 	}
 }
 
-func (j *jsonIDs) found() []uint32 {
+func (j *jsonIDScanner) found() []uint32 {
 	if j.depth != 0 || j.text {
 		return nil
 	}
 	return j.ids
 }
 
-// protobufIDs finds the ids of length-prefixed commands in protobuf.
-type protobufIDs struct {
+// protobufIDScanner finds the ids of length-prefixed commands in protobuf.
+type protobufIDScanner struct {
 	ids    []uint32
 	id     uint64
 	left   uint64 // bytes of the command that are still to come
 	skip   uint64 // bytes of the command that belong to a value that is not needed
 	varint uint64 // the part of the current varint that was read
 	shift  int
-	at     place
+	at     varintRole
 	field  uint64 // the tag of the value that is being read
 	broken bool
 }
 
-// A place is the meaning of the next varint.
-type place uint8
+// A varintRole is the meaning of the next varint.
+type varintRole uint8
 
 const (
-	atCommand place = iota // the length of a command
+	atCommand varintRole = iota // the length of a command
 	atTag
 	atNumber // the value of a varint field
 	atLength // the length of a value
 )
 
-func (p *protobufIDs) read(b []byte) {
+func (p *protobufIDScanner) read(b []byte) {
 	for len(b) > 0 && !p.broken {
 		if p.skip > 0 {
 			n := min(p.skip, uint64(len(b)))
@@ -226,7 +226,7 @@ func (p *protobufIDs) read(b []byte) {
 }
 
 // take handles a complete varint.
-func (p *protobufIDs) take(v uint64) {
+func (p *protobufIDScanner) take(v uint64) {
 	switch p.at {
 	case atCommand:
 		if p.left = v; v > 0 {
@@ -257,7 +257,7 @@ func (p *protobufIDs) take(v uint64) {
 }
 
 // spend counts bytes of the command. Its last byte must also end its last field.
-func (p *protobufIDs) spend(n uint64) {
+func (p *protobufIDScanner) spend(n uint64) {
 	p.left -= n // This cannot underflow, because skip is checked below.
 	switch {
 	case p.skip > p.left:
@@ -266,12 +266,12 @@ func (p *protobufIDs) spend(n uint64) {
 	case p.at != atTag || p.shift > 0:
 		p.broken = true
 	default:
-		p.ids = remember(p.ids, p.id)
+		p.ids = appendID(p.ids, p.id)
 		p.id, p.at = 0, atCommand
 	}
 }
 
-func (p *protobufIDs) found() []uint32 {
+func (p *protobufIDScanner) found() []uint32 {
 	if p.broken || p.at != atCommand || p.shift > 0 {
 		return nil
 	}

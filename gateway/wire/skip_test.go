@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// passed gives a stream to a Decoder in chunks. It returns the ids of the skipped message's
+// decodeChunks gives a stream to a Decoder in chunks. It returns the ids of the skipped message's
 // commands, the message after it, and the maximum number of bytes that the Decoder held
 // meanwhile.
-func passed(t *testing.T, p Protocol, stream []byte, chunk int) (ids []uint32, after []byte, kept int) {
+func decodeChunks(t *testing.T, p Protocol, stream []byte, chunk int) (ids []uint32, after []byte, kept int) {
 	t.Helper()
 	var d Decoder
 	var held []byte
@@ -23,11 +23,11 @@ func passed(t *testing.T, p Protocol, stream []byte, chunk int) (ids []uint32, a
 			var n int
 			var err error
 			if p == Stream {
-				m.Data, n, err = d.NextDelimited(held, testLimit, MaxSkimmedBytes)
+				m.Data, n, err = d.NextDelimited(held, testLimit, MaxSkippedBytes)
 			} else {
-				m, n, err = d.Next(held, testLimit, MaxSkimmedBytes)
+				m, n, err = d.Next(held, testLimit, MaxSkippedBytes)
 			}
-			var large *Oversize
+			var large *OversizeError
 			if err != nil && !errors.As(err, &large) {
 				t.Fatalf("%v in chunks of %d: %v", p, chunk, err)
 			}
@@ -41,7 +41,7 @@ func passed(t *testing.T, p Protocol, stream []byte, chunk int) (ids []uint32, a
 				break
 			}
 		}
-		kept = max(kept, len(held)+d.Held())
+		kept = max(kept, len(held)+d.Buffered())
 	}
 	return ids, after, kept
 }
@@ -72,7 +72,7 @@ func TestOversizeMessagesAreSkipped(t *testing.T) {
 		}
 		for name, stream := range streams {
 			for _, chunk := range []int{1, 7, 1000, len(stream)} {
-				ids, after, kept := passed(t, p, stream, chunk)
+				ids, after, kept := decodeChunks(t, p, stream, chunk)
 				if !slices.Equal(ids, want[name]) || !bytes.Equal(after, small) {
 					t.Errorf("%v %s in chunks of %d: the ids are %v, want %v; the next message is %q", p, name, chunk, ids, want[name], after)
 				}
@@ -84,7 +84,7 @@ func TestOversizeMessagesAreSkipped(t *testing.T) {
 	}
 }
 
-// SDKs write the members of a command in any order. jsonIDs must find the same id as
+// SDKs write the members of a command in any order. jsonIDScanner must find the same id as
 // the parser.
 func TestIDsAreFoundAsTheyAreParsed(t *testing.T) {
 	pad := strings.Repeat(" ", testLimit)
@@ -99,7 +99,7 @@ func TestIDsAreFoundAsTheyAreParsed(t *testing.T) {
 		for _, c := range must(commands(JSON, []byte(message))) {
 			want = append(want, c.Id)
 		}
-		if got, _, _ := passed(t, JSON, text(message+pad), 9); !slices.Equal(got, want) {
+		if got, _, _ := decodeChunks(t, JSON, text(message+pad), 9); !slices.Equal(got, want) {
 			t.Errorf("%s: the ids are %v, want %v", message, got, want)
 		}
 	}
@@ -113,14 +113,14 @@ func TestOversizeMessagesWithoutIDsEndTheConnection(t *testing.T) {
 		"no JSON":           text("hello" + pad),
 		"no protobuf":       clientFrame(Binary, true, bytes.Repeat([]byte{0xff}, 2*testLimit)),
 		"too many commands": text(many),
-		"above 1 MiB":       clientFrame(Text, false, make([]byte, MaxSkimmedBytes+1))[:20],
+		"above 1 MiB":       clientFrame(Text, false, make([]byte, MaxSkippedBytes+1))[:20],
 		"empty fragments":   slices.Concat(begin(Text, `{"id":1}`), bytes.Repeat(more(""), 5000), last("")),
-		"fragments above it": slices.Concat(begin(Text, pad+pad), bytes.Repeat(more(""), MaxSkimmedBytes/6),
+		"fragments above it": slices.Concat(begin(Text, pad+pad), bytes.Repeat(more(""), MaxSkippedBytes/6),
 			more(strings.Repeat(" ", testLimit))),
 	} {
 		var d Decoder
 		var refusal *Error
-		_, _, err := d.Next(stream, testLimit, MaxSkimmedBytes)
+		_, _, err := d.Next(stream, testLimit, MaxSkippedBytes)
 		if !errors.As(err, &refusal) {
 			t.Errorf("%s: %v, want an error that ends the connection", name, err)
 		}

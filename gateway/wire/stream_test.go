@@ -13,15 +13,15 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// taken is what NextDelimited returned for a stream: frames and perhaps an error.
-type taken struct {
+// streamResult is what NextDelimited returned for a stream: frames and perhaps an error.
+type streamResult struct {
 	frames [][]byte
 	err    *Error
 }
 
 // takeFrames gives a stream to NextDelimited as it would arrive on a socket: in chunks
 // of the given sizes, in turn.
-func takeFrames(stream []byte, limit int, chunks ...int) (r taken) {
+func takeFrames(stream []byte, limit int, chunks ...int) (r streamResult) {
 	var held []byte
 	for i := 0; len(stream) > 0; i++ {
 		n := min(max(1, chunks[i%len(chunks)]), len(stream))
@@ -42,7 +42,7 @@ func takeFrames(stream []byte, limit int, chunks ...int) (r taken) {
 	return r
 }
 
-func equalTaken(a, b taken) bool {
+func equalStreamResults(a, b streamResult) bool {
 	return slices.EqualFunc(a.frames, b.frames, bytes.Equal) && (a.err == nil) == (b.err == nil) && (a.err == nil || *a.err == *b.err)
 }
 

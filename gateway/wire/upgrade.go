@@ -92,7 +92,7 @@ var (
 // client's first frames may follow it. n is 0 without an error if b does not hold the
 // whole request yet. The error is an *UpgradeError.
 func ParseUpgrade(b []byte) (u Upgrade, n int, err error) {
-	if _, n, _ := ParsePreamble(b); n > 0 && len(b) > 0 {
+	if _, n, _ := ParseProxyHeader(b); n > 0 && len(b) > 0 {
 		return u, 0, refuse(StatusForbidden, "the PROXY protocol is only accepted from trusted proxies; the operator can add this address to trusted_proxies")
 	}
 	if begun := min(len(b), len(method)); !bytes.Equal(b[:begun], method[:begun]) {
@@ -113,21 +113,21 @@ func ParseUpgrade(b []byte) (u Upgrade, n int, err error) {
 	if err := u.parseTarget(lines[0]); err != nil {
 		return Upgrade{}, n, err
 	}
-	var h handshake
+	var h upgradeHeaders
 	for _, line := range lines[1:] {
 		if err := h.add(line); err != nil {
 			return Upgrade{}, n, err
 		}
 	}
-	if err := u.agree(&h); err != nil {
+	if err := u.negotiate(&h); err != nil {
 		return Upgrade{}, n, err
 	}
 	return u, n, nil
 }
 
-// AsksForUpgrade reports whether b begins with a request for a WebSocket, even if the
+// IsUpgrade reports whether b begins with a request for a WebSocket, even if the
 // request is malformed. It is for ports that serve other requests as well.
-func AsksForUpgrade(b []byte) bool {
+func IsUpgrade(b []byte) bool {
 	head, _, _ := bytes.Cut(b, headerEnd)
 	if !bytes.HasPrefix(head, method) {
 		return false
@@ -162,25 +162,25 @@ func (u *Upgrade) parseTarget(line string) *UpgradeError {
 	return nil
 }
 
-// handshake has the headers of a request that are needed for the upgrade. Those of type
+// upgradeHeaders has the headers of a request that are needed for the upgrade. Those of type
 // once must not be repeated.
-type handshake struct {
-	host, key, version, origin once
-	length, encoding           once
+type upgradeHeaders struct {
+	host, key, version, origin singleHeader
+	length, encoding           singleHeader
 
 	connection, upgrade bool // whether the header has the token "upgrade" or "websocket"
 	subprotocols        []string
 	forwardedFor        []string
 }
 
-// once is a header field that must not be repeated.
-type once struct {
+// singleHeader is a header field that must not be repeated.
+type singleHeader struct {
 	value string
 	seen  bool
 }
 
 // add takes one header line.
-func (h *handshake) add(line string) *UpgradeError {
+func (h *upgradeHeaders) add(line string) *UpgradeError {
 	name, value, ok := strings.Cut(line, ":")
 	if !ok || !isToken(name) {
 		return refuse(StatusBadRequest, "a header line is malformed")
@@ -192,7 +192,7 @@ func (h *handshake) add(line string) *UpgradeError {
 		}
 	}
 
-	var field *once
+	var field *singleHeader
 	switch strings.ToLower(name) {
 	case "host":
 		field = &h.host
@@ -224,12 +224,12 @@ func (h *handshake) add(line string) *UpgradeError {
 	if field.seen {
 		return refuse(StatusBadRequest, "the header %s is repeated", name)
 	}
-	*field = once{value, true}
+	*field = singleHeader{value, true}
 	return nil
 }
 
-// agree checks the headers and fills in u.
-func (u *Upgrade) agree(h *handshake) *UpgradeError {
+// negotiate checks the headers and fills in u.
+func (u *Upgrade) negotiate(h *upgradeHeaders) *UpgradeError {
 	switch {
 	case !ValidHost(h.host.value):
 		return refuse(StatusBadRequest, "the header Host is missing or malformed")

@@ -51,9 +51,9 @@ type Message struct {
 	Data []byte // use Closing to read that of a Close message
 }
 
-// Closing returns the code and the reason of a Close message. The code is 0 if the peer
+// CloseStatus returns the code and the reason of a Close message. The code is 0 if the peer
 // sent none.
-func (m Message) Closing() (code uint16, reason string) {
+func (m Message) CloseStatus() (code uint16, reason string) {
 	if len(m.Data) < 2 {
 		return 0, ""
 	}
@@ -63,23 +63,23 @@ func (m Message) Closing() (code uint16, reason string) {
 // A Decoder reads messages from the bytes that a client sent. The zero value is ready.
 // Between messages it holds no memory; during a fragmented message it holds the
 // fragments so far, which are within the limit given to Next.
-type Decoder struct{ begun *begun }
+type Decoder struct{ partial *partialMessage }
 
-// begun is a message of which a part has arrived.
-type begun struct {
+// partialMessage is a message of which a part has arrived.
+type partialMessage struct {
 	op        Opcode
 	fragments int
-	data      []byte // the fragments so far, unmasked
-	skim      *skim  // set if the message is being skipped
+	data      []byte   // the fragments so far, unmasked
+	skipper   *skipper // set if the message is being skipped
 }
 
 // size returns how many bytes of the message have arrived.
-func (m *begun) size() int {
+func (m *partialMessage) size() int {
 	switch {
 	case m == nil:
 		return 0
-	case m.skim != nil:
-		return m.skim.size
+	case m.skipper != nil:
+		return m.skipper.size
 	}
 	return len(m.data)
 }
@@ -95,10 +95,10 @@ func (m *begun) size() int {
 // its size. After any other error the connection must be closed.
 func (d *Decoder) Next(b []byte, limit, most int) (m Message, n int, err error) {
 	for {
-		if d.begun != nil && d.begun.skim != nil && d.begun.skim.within {
-			size, err := d.pass(b[n:], limit)
+		if d.partial != nil && d.partial.skipper != nil && d.partial.skipper.within {
+			size, err := d.skip(b[n:], limit)
 			n += size
-			if err != nil || d.begun.skim.within {
+			if err != nil || d.partial.skipper.within {
 				return Message{}, n, err
 			}
 		}
@@ -116,7 +116,7 @@ func (d *Decoder) Next(b []byte, limit, most int) (m Message, n int, err error) 
 		}
 		if !keep {
 			n += size
-			d.skim(h, size)
+			d.startSkipping(h, size)
 			continue
 		}
 		payload := b[n+size:][:h.length]
@@ -132,7 +132,7 @@ func (d *Decoder) Next(b []byte, limit, most int) (m Message, n int, err error) 
 // NextDelimited does the same as Next for a Stream. The frames are those of the function
 // NextDelimited.
 func (d *Decoder) NextDelimited(b []byte, limit, most int) (frame []byte, n int, err error) {
-	if d.begun == nil {
+	if d.partial == nil {
 		length, size, err := parseLength(b, most)
 		if err != nil || size == 0 || length <= limit && len(b)-size < length {
 			return nil, 0, err
@@ -140,44 +140,44 @@ func (d *Decoder) NextDelimited(b []byte, limit, most int) (frame []byte, n int,
 		if length <= limit {
 			return b[:size+length], size + length, nil
 		}
-		d.begun = &begun{op: Binary, skim: newSkim(Binary)}
-		d.begun.skim.begin(0, size+length, 0, true)
+		d.partial = &partialMessage{op: Binary, skipper: newSkipper(Binary)}
+		d.partial.skipper.begin(0, size+length, 0, true)
 	}
-	n, err = d.pass(b, limit)
+	n, err = d.skip(b, limit)
 	return nil, n, err
 }
 
-// Held returns how many bytes of an incomplete message the decoder keeps.
-func (d *Decoder) Held() int {
-	if d.begun == nil {
+// Buffered returns how many bytes of an incomplete message the decoder keeps.
+func (d *Decoder) Buffered() int {
+	if d.partial == nil {
 		return 0
 	}
-	return len(d.begun.data)
+	return len(d.partial.data)
 }
 
-// skim begins to skip a message at this frame, and drops its earlier fragments.
-func (d *Decoder) skim(h header, size int) {
-	if d.begun == nil {
-		d.begun = &begun{op: h.op}
+// startSkipping begins to skip a message at this frame, and drops its earlier fragments.
+func (d *Decoder) startSkipping(h header, size int) {
+	if d.partial == nil {
+		d.partial = &partialMessage{op: h.op}
 	}
-	m := d.begun
-	if m.skim == nil {
-		m.skim = newSkim(m.op)
-		m.skim.ids.read(m.data)
-		m.skim.size, m.data = len(m.data), nil
+	m := d.partial
+	if m.skipper == nil {
+		m.skipper = newSkipper(m.op)
+		m.skipper.ids.read(m.data)
+		m.skipper.size, m.data = len(m.data), nil
 	}
-	m.skim.begin(size, int(h.length), h.key, h.fin)
+	m.skipper.begin(size, int(h.length), h.key, h.fin)
 }
 
-// pass skips the part of a frame that has arrived. At the end of the message it returns the
+// skip skips the part of a frame that has arrived. At the end of the message it returns the
 // error from skim.end.
-func (d *Decoder) pass(b []byte, limit int) (n int, err error) {
-	s := d.begun.skim
-	n = s.pass(b)
+func (d *Decoder) skip(b []byte, limit int) (n int, err error) {
+	s := d.partial.skipper
+	n = s.skip(b)
 	if s.within || !s.last {
 		return n, nil
 	}
-	d.begun = nil
+	d.partial = nil
 	return n, s.end(limit)
 }
 
@@ -199,15 +199,15 @@ func parseHeader(b []byte) (h header, size int, err error) {
 	h.length = uint64(b[1] & lenBits)
 	switch {
 	case b[0]&rsvBits != 0:
-		return h, 0, broken("a reserved bit is set, but no extension was agreed on")
+		return h, 0, protocolError("a reserved bit is set, but no extension was agreed on")
 	case h.op > Binary && h.op < Close || h.op > Pong:
-		return h, 0, broken("the opcode %#x is reserved", uint8(h.op))
+		return h, 0, protocolError("the opcode %#x is reserved", uint8(h.op))
 	case b[1]&maskBit == 0:
-		return h, 0, broken("a client must mask its frames")
+		return h, 0, protocolError("a client must mask its frames")
 	case h.op.Control() && !h.fin:
-		return h, 0, broken("a control frame must not be fragmented")
+		return h, 0, protocolError("a control frame must not be fragmented")
 	case h.op.Control() && h.length > maxControlBytes:
-		return h, 0, broken("a control frame may have at most %d bytes", maxControlBytes)
+		return h, 0, protocolError("a control frame may have at most %d bytes", maxControlBytes)
 	}
 
 	size = 2
@@ -227,7 +227,7 @@ func parseHeader(b []byte) (h header, size int, err error) {
 		h.length = binary.BigEndian.Uint64(b[2:])
 	}
 	if !shortest(size, h.length) {
-		return h, 0, broken("a frame's length must be written in the shortest form")
+		return h, 0, protocolError("a frame's length must be written in the shortest form")
 	}
 	if len(b) >= size+maskBytes {
 		h.key = binary.LittleEndian.Uint32(b[size:])
@@ -250,21 +250,21 @@ func shortest(size int, length uint64) bool {
 // admit refuses a frame that breaks the protocol or a limit. keep reports whether the
 // message is still small enough to be kept instead of skipped.
 func (d *Decoder) admit(h header, limit, most int) (keep bool, err error) {
-	size := d.begun.size()
+	size := d.partial.size()
 	switch {
 	case h.op.Control():
 		return true, nil
-	case h.op == Continuation && d.begun == nil:
-		return false, broken("there is no message to continue")
-	case h.op != Continuation && d.begun != nil:
-		return false, broken("a new message began before the previous one ended")
+	case h.op == Continuation && d.partial == nil:
+		return false, protocolError("there is no message to continue")
+	case h.op != Continuation && d.partial != nil:
+		return false, protocolError("a new message began before the previous one ended")
 	case h.length > uint64(max(0, most-size)):
 		return false, tooLarge("a message may have at most %d bytes", most)
-	case d.begun != nil && d.begun.skim != nil && d.begun.skim.frames == maxSkimmedFrames:
+	case d.partial != nil && d.partial.skipper != nil && d.partial.skipper.frames == maxSkippedFrames:
 		return false, tooLarge("a message may have at most %d fragments", maxFragments)
-	case d.begun != nil && d.begun.skim != nil || h.length > uint64(max(0, limit-size)):
+	case d.partial != nil && d.partial.skipper != nil || h.length > uint64(max(0, limit-size)):
 		return false, nil
-	case h.fin || d.begun == nil || d.begun.fragments < maxFragments-1:
+	case h.fin || d.partial == nil || d.partial.fragments < maxFragments-1:
 		return true, nil
 	case most <= limit:
 		return false, tooLarge("a message may have at most %d fragments", maxFragments)
@@ -285,16 +285,16 @@ func (d *Decoder) take(h header, payload []byte) (Message, error) {
 		return whole(h.op, payload)
 	}
 
-	if d.begun == nil {
-		d.begun = &begun{op: h.op}
+	if d.partial == nil {
+		d.partial = &partialMessage{op: h.op}
 	}
-	m := d.begun
+	m := d.partial
 	m.fragments++
 	m.data = append(slices.Grow(m.data, len(payload)), payload...)
 	if !h.fin {
 		return Message{}, nil
 	}
-	d.begun = nil
+	d.partial = nil
 	return whole(m.op, m.data)
 }
 
@@ -312,14 +312,14 @@ func checkClose(payload []byte) error {
 		return nil
 	}
 	if len(payload) == 1 {
-		return broken("a close frame must be empty or begin with a code of two bytes")
+		return protocolError("a close frame must be empty or begin with a code of two bytes")
 	}
 	code := binary.BigEndian.Uint16(payload)
 	// 1004 is reserved; 1005, 1006 and 1015 are for local use and are never sent. 1012
 	// to 1014 were registered after the RFC.
 	sendable := code >= 1000 && code <= 1014 && (code < 1004 || code > 1006)
 	if !sendable && (code < 3000 || code > 4999) {
-		return broken("the close code %d may not be sent", code)
+		return protocolError("the close code %d may not be sent", code)
 	}
 	if !utf8.Valid(payload[2:]) {
 		return errNotUTF8

@@ -11,13 +11,13 @@ import (
 	"unsafe"
 )
 
-// received is what a Decoder returned for a stream: messages and perhaps an error.
-type received struct {
+// decodeResult is what a Decoder returned for a stream: messages and perhaps an error.
+type decodeResult struct {
 	messages []Message
 	err      *Error
 }
 
-func (r received) String() string {
+func (r decodeResult) String() string {
 	var b strings.Builder
 	for _, m := range r.messages {
 		fmt.Fprintf(&b, "%x(%d bytes %.20q) ", uint8(m.Op), len(m.Data), m.Data)
@@ -30,7 +30,7 @@ func (r received) String() string {
 
 // feed gives a stream to a Decoder as it would arrive on a socket: in chunks of the
 // given sizes, in turn.
-func feed(stream []byte, limit int, chunks ...int) (r received) {
+func feed(stream []byte, limit int, chunks ...int) (r decodeResult) {
 	var d Decoder
 	var held []byte
 	stream = bytes.Clone(stream)
@@ -66,9 +66,9 @@ func closing(code uint16, reason string) []byte {
 	return clientFrame(Close, true, append(binary.BigEndian.AppendUint16(nil, code), reason...))
 }
 
-// bent returns a valid frame with bits of its first two bytes changed: set0 sets bits
+// corruptFrame returns a valid frame with bits of its first two bytes changed: set0 sets bits
 // of the first, clear1 clears bits of the second.
-func bent(frame []byte, set0, clear1 byte) []byte {
+func corruptFrame(frame []byte, set0, clear1 byte) []byte {
 	frame = bytes.Clone(frame)
 	frame[0] |= set0
 	frame[1] &^= clear1
@@ -101,9 +101,9 @@ var decoderCases = []struct {
 	{"2 a ping of 126 bytes", [][]byte{clientFrame(Ping, true, make([]byte, 126))}, nil, CloseProtocol, false},
 	{"2 a pong without a ping", [][]byte{clientFrame(Pong, true, nil), text("x")}, []Message{said(Pong, ""), said(Text, "x")}, 0, false},
 
-	{"3 reserved bit 1", [][]byte{bent(text("x"), 0x40, 0)}, nil, CloseProtocol, false},
-	{"3 reserved bit 2 after a good message", [][]byte{text("a"), bent(text("x"), 0x20, 0)}, []Message{said(Text, "a")}, CloseProtocol, false},
-	{"3 reserved bit 3 in a ping", [][]byte{bent(clientFrame(Ping, true, nil), 0x10, 0)}, nil, CloseProtocol, false},
+	{"3 reserved bit 1", [][]byte{corruptFrame(text("x"), 0x40, 0)}, nil, CloseProtocol, false},
+	{"3 reserved bit 2 after a good message", [][]byte{text("a"), corruptFrame(text("x"), 0x20, 0)}, []Message{said(Text, "a")}, CloseProtocol, false},
+	{"3 reserved bit 3 in a ping", [][]byte{corruptFrame(clientFrame(Ping, true, nil), 0x10, 0)}, nil, CloseProtocol, false},
 
 	{"4 opcode 3", [][]byte{clientFrame(3, true, nil)}, nil, CloseProtocol, false},
 	{"4 opcode 7", [][]byte{clientFrame(7, true, []byte("x"))}, nil, CloseProtocol, false},
@@ -143,7 +143,7 @@ var decoderCases = []struct {
 	{"9 as many fragments as may be", [][]byte{begin(Text, "x"), bytes.Repeat(more("x"), maxFragments-2), last("x")}, []Message{said(Text, strings.Repeat("x", maxFragments))}, 0, false},
 	{"9 one fragment more", [][]byte{begin(Text, "x"), bytes.Repeat(more("x"), maxFragments-1)}, nil, 0, true},
 
-	{"a frame without a mask", [][]byte{bent(text("x"), 0, maskBit)}, nil, CloseProtocol, false},
+	{"a frame without a mask", [][]byte{corruptFrame(text("x"), 0, maskBit)}, nil, CloseProtocol, false},
 }
 
 func TestDecoder(t *testing.T) {
@@ -152,7 +152,7 @@ func TestDecoder(t *testing.T) {
 		for _, chunks := range [][]int{{len(stream)}, {1}, {2, 3}, {7, 1, 64}} {
 			t.Run(fmt.Sprint(c.name, " in chunks of ", chunks), func(t *testing.T) {
 				got := feed(stream, testLimit, chunks...)
-				want := received{messages: c.want}
+				want := decodeResult{messages: c.want}
 				if c.code != 0 || c.large {
 					want.err = &Error{Code: c.code, TooLarge: c.large}
 					if got.err == nil {
@@ -186,7 +186,7 @@ func TestCloseCodes(t *testing.T) {
 			t.Errorf("code %d is answered with %d, want %d", code, got.err.Code, CloseProtocol)
 		}
 		if want {
-			if c, reason := got.messages[0].Closing(); c != code || reason != "x" {
+			if c, reason := got.messages[0].CloseStatus(); c != code || reason != "x" {
 				t.Errorf("Closing() = %d %q, want %d \"x\"", c, reason, code)
 			}
 		}
@@ -214,7 +214,7 @@ func TestDecoderHoldsNothingBetweenMessages(t *testing.T) {
 	if err != nil || n != len(stream) || string(m.Data) != "ab" {
 		t.Fatalf("Next = %v %d %v", m, n, err)
 	}
-	if d.begun != nil {
+	if d.partial != nil {
 		t.Errorf("the decoder holds %+v", d)
 	}
 	if size := unsafe.Sizeof(d); size > 8 {

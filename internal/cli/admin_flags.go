@@ -58,7 +58,7 @@ func (f *AdminFlags) send(ctx context.Context, verb, path string, body any) (*ht
 		return nil, usage(fmt.Sprintf("--addr %s is invalid; an example is 127.0.0.1:8002", f.Addr))
 	}
 	r.Header.Set("Content-Type", "application/json")
-	resp, err := httpapi.Operator(f.namedDataDir()).Do(r)
+	resp, err := httpapi.OperatorClient(f.namedDataDir()).Do(r)
 	if err != nil {
 		return nil, fmt.Errorf("connect to the server at its internal address: %w", client.Cause(err))
 	}

@@ -56,7 +56,7 @@ func (f *DoorFlags) token() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if socket, err := cfg.OperatorSocket(); f.Addr == "" && (err != nil || httpapi.Listens(socket) != nil) { // Anybody may have its port.
+	if socket, err := cfg.OperatorSocket(); f.Addr == "" && (err != nil || httpapi.CheckSocket(socket) != nil) { // Anybody may have its port.
 		return "", fmt.Errorf("no server runs with the data folder %s; start it, or name its address with --addr", cfg.DataDir)
 	}
 	return (&TokenCmd{Tenant: f.Tenant, User: f.As, Device: f.Device, TTL: callTTL}).issue(cfg, time.Now())

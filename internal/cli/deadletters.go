@@ -44,10 +44,10 @@ func (c *DeadLettersListCmd) Execute(out io.Writer) error {
 	if c.JSON {
 		return printJSON(out, list)
 	}
-	err := printTable(out, list.Letters, "there are no dead letters", "PARKED\tMETHOD\tFROM\tTO A\tREASON", func(l httpapi.DeadLetter) []string {
+	err := printTable(out, list.Items, "there are no dead letters", "PARKED\tMETHOD\tFROM\tTO A\tREASON", func(l httpapi.DeadLetter) []string {
 		return []string{localTime(l.ParkedAt, "waiting"), l.Method, l.From, strings.ToLower(l.To), printable(l.Reason)}
 	})
-	if more := list.Total - len(list.Letters); more > 0 && err == nil {
+	if more := list.Total - len(list.Items); more > 0 && err == nil {
 		_, err = fmt.Fprintf(out, "and %d more\n", more)
 	}
 	return err
@@ -71,7 +71,7 @@ func (c *DeadLettersReplayCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is Run with explicit inputs and outputs.
 func (c *DeadLettersReplayCmd) Execute(out io.Writer) error {
-	var done httpapi.Replayed
+	var done httpapi.ReplayResult
 	if err := c.ask(context.Background(), http.MethodPost, "/admin/deadletters/replay", struct{}{}, &done); err != nil {
 		return err
 	}

@@ -44,7 +44,7 @@ func signInLinks(n *server.Node, out io.Writer, users ...string) string {
 	var lines strings.Builder
 	for _, user := range users {
 		path := signInPath + strings.ToLower(rand.Text()[:signInChars])
-		n.Door.Lead(path, func() (string, error) {
+		n.Door.Redirect(path, func() (string, error) {
 			token, err := trialToken(n, tenant, user)
 			return tokenMark + token, err
 		})

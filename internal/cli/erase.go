@@ -58,7 +58,7 @@ func (c *EraseCmd) Execute(in io.Reader, out io.Writer) error {
 			return err
 		}
 	}
-	var done httpapi.Erased
+	var done httpapi.EraseResult
 	if err := c.ask(context.Background(), http.MethodPost, "/admin/erase", httpapi.EraseRequest{Tenant: tenant, User: c.User}, &done); err != nil {
 		return err
 	}

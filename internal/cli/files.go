@@ -50,7 +50,7 @@ func (c *FilesCheckCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is Run with explicit inputs and outputs.
 func (c *FilesCheckCmd) Execute(out io.Writer) error {
-	var done files.Checked
+	var done files.CheckResult
 	err := c.ask(context.Background(), http.MethodPost, "/admin/files/check", httpapi.FilesCheckRequest{Delete: c.Delete, Read: c.Read}, &done)
 	switch {
 	case err != nil:
@@ -70,7 +70,7 @@ func (c *FilesCheckCmd) Execute(out io.Writer) error {
 	return nil
 }
 
-func checkedText(done files.Checked) string {
+func checkedText(done files.CheckResult) string {
 	var text strings.Builder
 	list := func(what string, f files.Finding) {
 		for _, name := range f.Names {

@@ -43,7 +43,7 @@ func must(t testing.TB, err error) {
 }
 
 // checkFiles runs kith files check.
-func (s *testServer) checkFiles() (report files.Checked, err error) {
+func (s *testServer) checkFiles() (report files.CheckResult, err error) {
 	var out bytes.Buffer
 	err = (&FilesCheckCmd{AdminFlags: s.adminFlags(), JSON: true}).Execute(&out)
 	err = errors.Join(err, json.Unmarshal(out.Bytes(), &report))

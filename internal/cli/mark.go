@@ -33,7 +33,7 @@ func (c *MarkCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is Run with explicit inputs and outputs.
 func (c *MarkCmd) Execute(out io.Writer) error {
-	var done httpapi.Marked
+	var done httpapi.MarkResult
 	req := httpapi.MarkRequest{Tenant: c.Tenant, User: c.User, Mark: c.Mark, Reason: c.Reason}
 	if err := c.ask(context.Background(), http.MethodPost, "/admin/mark", req, &done); err != nil {
 		return err

@@ -110,7 +110,7 @@ func (w *watcher) print(news httpapi.TailResult) error {
 
 // line returns an event as a line of text. Each conversation has a colour of its own, as far as they
 // go.
-func (w *watcher) line(of httpapi.Happening, e *tailEvent, tenants bool) string {
+func (w *watcher) line(of httpapi.TailEvent, e *tailEvent, tenants bool) string {
 	where := fmt.Sprint("c:", of.ConversationID)
 	if tenants {
 		where = of.Tenant + " " + where

@@ -28,14 +28,14 @@ func (l Listen) ForHTTP() string { return cmp.Or(l.HTTP, l.WS) }
 
 // Listeners returns the addresses for clients.
 func (l Listen) Listeners() []socket.Listener {
-	all := []socket.Listener{{Addr: l.WS, Speech: socket.WebSocket}}
+	all := []socket.Listener{{Addr: l.WS, Protocols: socket.WebSocket}}
 	if l.ForHTTP() == l.WS {
-		all[0].Speech |= socket.HTTP
+		all[0].Protocols |= socket.HTTP
 	} else { // A page connects to the address that it came from.
-		all = append(all, socket.Listener{Addr: l.HTTP, Speech: socket.HTTP | socket.WebSocket})
+		all = append(all, socket.Listener{Addr: l.HTTP, Protocols: socket.HTTP | socket.WebSocket})
 	}
 	if l.TCP != "" {
-		all = append(all, socket.Listener{Addr: l.TCP, Speech: socket.Stream})
+		all = append(all, socket.Listener{Addr: l.TCP, Protocols: socket.Stream})
 	}
 	return all
 }

@@ -66,7 +66,7 @@ func (c Config) ReadFiles() error {
 		if err := c.Translating(name).CheckFiles(); err != nil {
 			errs = append(errs, fmt.Errorf("tenants.%s.%w", name, err))
 		}
-		if _, err := signin.ReadNetworkMaps(c.Tenants[name].SignIn.NetworkMaps); err != nil {
+		if _, err := signin.ReadGeoIP(c.Tenants[name].SignIn.NetworkMaps); err != nil {
 			errs = append(errs, fmt.Errorf("tenants.%s.sign_in.network_maps: %w", name, err))
 		}
 		if err != nil {

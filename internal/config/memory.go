@@ -27,7 +27,7 @@ func (c *Config) fit(memory int64) {
 	}
 	c.Storage.CacheBytes = max(minStoreBytes, min(c.Storage.CacheBytes, memory/cacheShare))
 	c.Storage.MemTableBytes = max(minStoreBytes, min(c.Storage.MemTableBytes, memory/memTableShare))
-	c.Files.MemoryBytes = max(files.LeastMemoryBytes, min(c.Files.MemoryBytes, memory/GoShare/2))
+	c.Files.MemoryBytes = max(files.MinMemoryBytes, min(c.Files.MemoryBytes, memory/GoShare/2))
 	c.MaxConnections = max(1, min(c.MaxConnections, int(memory/connectionBytes)))
 	c.MaxUnauthenticated = min(c.MaxUnauthenticated, c.MaxConnections)
 }

@@ -109,7 +109,7 @@ func (t *Town) spot() geo.Point {
 
 // somewhere takes a resident to a spot, and returns the cell that their phone says there.
 func (t *Town) somewhere(p *resident) string {
-	cell, _ := p.Moves(geo.Fix{Point: t.spot(), Accuracy: 20, At: t.Now()}) // Residents have no private places.
+	cell, _ := p.Move(geo.Fix{Point: t.spot(), Accuracy: 20, At: t.Now()}) // Residents have no private places.
 	return cell.String()
 }
 
@@ -157,11 +157,11 @@ func (t *Town) outing(ctx context.Context) error {
 
 // sit lets each phone see each other one, a while ago and now.
 func sit(table []*resident, now time.Time) error {
-	for _, at := range []time.Time{now.Add(-phone.Stay), now} {
+	for _, at := range []time.Time{now.Add(-phone.MinContactTime), now} {
 		for i, a := range table {
 			for _, b := range table[:i] {
-				radio := phone.Air(&b.Phone, phone.Sighting{Address: a.ID, Signal: besideMe, At: at})
-				if err := a.Sees(phone.Sighting{Address: b.ID, Signal: besideMe, At: at}, radio); err != nil {
+				radio := phone.SimulatedRadio(&b.Phone, phone.Sighting{Address: a.ID, Signal: besideMe, At: at})
+				if err := a.Discover(phone.Sighting{Address: b.ID, Signal: besideMe, At: at}, radio); err != nil {
 					return fmt.Errorf("the phone of %s meets that of %s: %w", a.ID, b.ID, err)
 				}
 			}

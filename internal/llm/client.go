@@ -157,7 +157,7 @@ func (c *Client) send(ctx context.Context, method, path, contentType string, bod
 	}
 	resp, err := c.transport.RoundTrip(req)
 	if err != nil {
-		_, why := outbound.Explain(err)
+		_, why := outbound.Classify(err)
 		return nil, ended(ctx, &Failure{Passing: true, reason: why.Error()})
 	}
 	status := resp.StatusCode

@@ -7,10 +7,10 @@ import (
 	"syscall"
 )
 
-// closed lists the IPv4 networks that are not on the public internet: the registry of
+// reserved4 lists the IPv4 networks that are not on the public internet: the registry of
 // special-purpose addresses (RFC 6890 and its updates), multicast and reserved
 // addresses.
-var closed = prefixes(
+var reserved4 = prefixes(
 	"0.0.0.0/8",       // this network; Linux treats 0.0.0.0 as loopback
 	"10.0.0.0/8",      // private
 	"100.64.0.0/10",   // carrier-grade NAT
@@ -34,8 +34,8 @@ var closed = prefixes(
 // and 64:ff9b:1::/48).
 var global = netip.MustParsePrefix("2000::/3")
 
-// closed6 lists the networks inside global that are not on the public internet.
-var closed6 = prefixes(
+// reserved6 lists the networks inside global that are not on the public internet.
+var reserved6 = prefixes(
 	"2001::/23",     // protocol assignments; includes Teredo, which embeds an IPv4 address
 	"2001:db8::/32", // documentation
 	"2002::/16",     // 6to4, which embeds an IPv4 address
@@ -50,13 +50,13 @@ func prefixes(all ...string) []netip.Prefix {
 	return list
 }
 
-// public reports whether an address is on the public internet.
-func public(a netip.Addr) bool {
+// isPublic reports whether an address is on the public internet.
+func isPublic(a netip.Addr) bool {
 	in := func(p netip.Prefix) bool { return p.Contains(a) }
 	if a.Is4() {
-		return !slices.ContainsFunc(closed, in)
+		return !slices.ContainsFunc(reserved4, in)
 	}
-	return a.Zone() == "" && global.Contains(a) && !slices.ContainsFunc(closed6, in)
+	return a.Zone() == "" && global.Contains(a) && !slices.ContainsFunc(reserved6, in)
 }
 
 // A notPublicError says that a host name resolved to an address that is not public.
@@ -74,7 +74,7 @@ func onlyPublic(_, address string, _ syscall.RawConn) error {
 	if err != nil {
 		return fmt.Errorf("parse the address to dial: %w", err)
 	}
-	if !public(to.Addr()) {
+	if !isPublic(to.Addr()) {
 		return &notPublicError{to.Addr()}
 	}
 	return nil

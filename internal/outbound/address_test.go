@@ -33,7 +33,7 @@ func TestOnlyTheInternetIsPublic(t *testing.T) {
 		{"2002:7f00:1::", false}, {"2002:808:808::1", false}, {"3fff::1", false}, {"4000::1", false}, {"2606:4700::1%eth0", false},
 	}
 	for _, c := range cases {
-		if got := public(netip.MustParseAddr(c.address)); got != c.want {
+		if got := isPublic(netip.MustParseAddr(c.address)); got != c.want {
 			t.Errorf("public(%s) = %v, want %v", c.address, got, c.want)
 		}
 	}

@@ -14,8 +14,8 @@ import (
 // would check a hundred signatures of made-up ones, which takes a quarter of a second.
 const maxIntermediates = 4
 
-// dialStranger is DialTLSContext of a transport to servers that users choose.
-func dialStranger(t *http.Transport) func(ctx context.Context, network, address string) (net.Conn, error) {
+// dialUntrusted is DialTLSContext of a transport to servers that users choose.
+func dialUntrusted(t *http.Transport) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		host, _, err := net.SplitHostPort(address)
 		if err != nil {

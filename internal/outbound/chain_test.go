@@ -13,20 +13,20 @@ import (
 	"time"
 )
 
-type issued struct {
+type testCert struct {
 	*x509.Certificate
 	key ed25519.PrivateKey
 }
 
 // issue makes a certificate for an address, or else for an authority. Without an issuer it signs itself.
-func issue(t *testing.T, name string, by *issued, address ...net.IP) *issued {
+func issue(t *testing.T, name string, by *testCert, address ...net.IP) *testCert {
 	public, key, _ := ed25519.GenerateKey(nil)
 	c := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, NotAfter: time.Now().Add(time.Hour),
 		IPAddresses: address, IsCA: address == nil, BasicConstraintsValid: true,
 	}
 	if by == nil {
-		by = &issued{c, key}
+		by = &testCert{c, key}
 	}
 	der, err := x509.CreateCertificate(nil, c, by.Certificate, public, by.key)
 	if err == nil {
@@ -35,20 +35,20 @@ func issue(t *testing.T, name string, by *issued, address ...net.IP) *issued {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &issued{c, key}
+	return &testCert{c, key}
 }
 
 func TestOnlyOnePathOfAStrangersCertificatesIsTried(t *testing.T) {
 	root, here := issue(t, "root", nil), net.IPv4(127, 0, 0, 1)
 	between, decoy := issue(t, "between", root), issue(t, "between", nil)
 	for name, c := range map[string]struct {
-		chain   []*issued
+		chain   []*testCert
 		trusted bool
 	}{
-		"a real chain":            {[]*issued{issue(t, "leaf", between, here), between, root}, true},
-		"for another address":     {[]*issued{issue(t, "leaf", between, net.IPv4(127, 0, 0, 2)), between}, false},
-		"of an unknown authority": {[]*issued{issue(t, "leaf", decoy, here), decoy}, false},
-		"behind a made-up one":    {[]*issued{issue(t, "leaf", between, here), decoy, between}, false},
+		"a real chain":            {[]*testCert{issue(t, "leaf", between, here), between, root}, true},
+		"for another address":     {[]*testCert{issue(t, "leaf", between, net.IPv4(127, 0, 0, 2)), between}, false},
+		"of an unknown authority": {[]*testCert{issue(t, "leaf", decoy, here), decoy}, false},
+		"behind a made-up one":    {[]*testCert{issue(t, "leaf", between, here), decoy, between}, false},
 	} {
 		s := httptest.NewUnstartedServer(http.NotFoundHandler())
 		s.TLS = &tls.Config{Certificates: []tls.Certificate{{PrivateKey: c.chain[0].key}}}
@@ -63,7 +63,7 @@ func TestOnlyOnePathOfAStrangersCertificatesIsTried(t *testing.T) {
 		if err == nil {
 			_ = resp.Body.Close()
 		}
-		if label, _ := Explain(err); c.trusted && err != nil || !c.trusted && label != Untrusted {
+		if label, _ := Classify(err); c.trusted && err != nil || !c.trusted && label != Untrusted {
 			t.Errorf("%s: %v", name, err)
 		}
 		s.Close()

@@ -23,9 +23,9 @@ const (
 	// shorter than an attempt may take, so that the log can distinguish a slow endpoint from
 	// an unreachable one.
 	headerTimeout = 8 * time.Second
-	// MaxAnswerBytes bounds how much of a response's header and of its body is read.
+	// MaxResponseBytes bounds how much of a response's header and of its body is read.
 	// The body is ignored; it is only read so that the connection can be reused.
-	MaxAnswerBytes = 64 << 10
+	MaxResponseBytes = 64 << 10
 	// MaxIdleConnections bounds the idle connections of a transport, maxIdlePerHost those to one
 	// server, and idleTimeout how long each of them is kept.
 	MaxIdleConnections = 128
@@ -48,14 +48,14 @@ func NewTransport(private bool) *http.Transport {
 		TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12},
 		TLSHandshakeTimeout:    connectTimeout,
 		ResponseHeaderTimeout:  headerTimeout,
-		MaxResponseHeaderBytes: MaxAnswerBytes,
+		MaxResponseHeaderBytes: MaxResponseBytes,
 		MaxIdleConns:           MaxIdleConnections,
 		MaxIdleConnsPerHost:    maxIdlePerHost,
 		IdleConnTimeout:        idleTimeout,
 		DisableCompression:     true,
 	}
 	if !private {
-		t.DialTLSContext = dialStranger(t)
+		t.DialTLSContext = dialUntrusted(t)
 	}
 	return t
 }
@@ -63,14 +63,14 @@ func NewTransport(private bool) *http.Transport {
 // Why a request has got no response. These are labels of metrics.
 const (
 	NotPublic   = "not_public"  // the name resolves to an address that is not public
-	Late        = "late"        // no response in time
+	Timeout     = "late"        // no response in time
 	Untrusted   = "untrusted"   // the endpoint's certificate is not valid
 	Unreachable = "unreachable" // no connection, or the connection broke
 )
 
-// Explain says why a request has got no response: with a label, and with an error that has nothing of the
+// Classify says why a request has got no response: with a label, and with an error that has nothing of the
 // URL's path or of what the endpoint has sent, because that may repeat the request.
-func Explain(err error) (label string, _ error) {
+func Classify(err error) (label string, _ error) {
 	var private *notPublicError
 	var timeout interface{ Timeout() bool }
 	var certificate *tls.CertificateVerificationError
@@ -80,7 +80,7 @@ func Explain(err error) (label string, _ error) {
 	case errors.As(err, &private):
 		return NotPublic, private
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return Late, errors.New("the endpoint did not answer in time")
+		return Timeout, errors.New("the endpoint did not answer in time")
 	case errors.As(err, &certificate):
 		return Untrusted, reason("the endpoint's certificate was refused: ", certificate.Err)
 	case errors.As(err, &record):

@@ -40,9 +40,9 @@ type Webhook struct {
 
 const (
 	secretPrefix = "whsec_"
-	// leastKeyBytes and mostKeyBytes bound a secret, as the specification does.
-	leastKeyBytes = 24
-	mostKeyBytes  = 64
+	// minKeyBytes and maxKeyBytes bound a secret, as the specification does.
+	minKeyBytes = 24
+	maxKeyBytes = 64
 	// maxSecrets bounds the number of secrets. 4: an old and a new one for each of two
 	// receivers.
 	maxSecrets = 4
@@ -93,7 +93,7 @@ func (w Webhook) validateURL() error {
 		return errors.New("must have no user, password or fragment: receivers authenticate deliveries by their signature")
 	}
 	address, err := netip.ParseAddr(u.Hostname())
-	if err == nil && !w.InsecurePrivateAddresses && !public(address) {
+	if err == nil && !w.InsecurePrivateAddresses && !isPublic(address) {
 		return fmt.Errorf("leads to %s, which is not a public address; to allow this, set insecure_private_addresses to true", address)
 	}
 	return nil
@@ -109,8 +109,8 @@ func (w Webhook) signers() ([]*signer.Webhook, error) {
 	for i, s := range secrets {
 		text, ok := strings.CutPrefix(s, secretPrefix)
 		key, err := base64.StdEncoding.DecodeString(text)
-		if !ok || err != nil || len(key) < leastKeyBytes || len(key) > mostKeyBytes {
-			return nil, fmt.Errorf("number %d must be %s followed by %d to %d bytes in base64", i+1, secretPrefix, leastKeyBytes, mostKeyBytes)
+		if !ok || err != nil || len(key) < minKeyBytes || len(key) > maxKeyBytes {
+			return nil, fmt.Errorf("number %d must be %s followed by %d to %d bytes in base64", i+1, secretPrefix, minKeyBytes, maxKeyBytes)
 		}
 		one, err := signer.NewWebhookRaw(key)
 		if err != nil {

@@ -48,7 +48,7 @@ func TestValidateSaysWhatIsWrong(t *testing.T) {
 		{"no prefix", secrets(strings.TrimPrefix(secret(firstKey), secretPrefix)), "secret number 1 must be whsec_"},
 		{"no base64", secrets("whsec_canary!"), "secret number 1 must be"},
 		{"short", secrets(secret([]byte("canary"))), "secret number 1 must be"},
-		{"long secret", secrets(secret(bytes.Repeat([]byte("x"), mostKeyBytes+1))), "secret number 1 must be"},
+		{"long secret", secrets(secret(bytes.Repeat([]byte("x"), maxKeyBytes+1))), "secret number 1 must be"},
 		{"the second is wrong", secrets(secret(firstKey) + " whsec_canary"), "secret number 2 must be"},
 		{"too many", secrets(strings.Repeat(secret(firstKey)+" ", maxSecrets+1)), "secret has 5 secrets"},
 	}

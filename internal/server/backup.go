@@ -131,7 +131,7 @@ func (o Operator) copyAll(dir string) (done httpapi.BackupFiles, err error) {
 	if o.Config.Files.S3.Set() {
 		return httpapi.BackupFiles{InS3: true}, o.DB.Checkpoint(dir)
 	}
-	err = o.Depot.Keeping(func(ctx context.Context) error {
+	err = o.Depot.WithoutDeletions(func(ctx context.Context) error {
 		err := o.DB.Checkpoint(dir)
 		if err == nil {
 			done, err = o.copyObjects(ctx, dir)
@@ -173,7 +173,7 @@ func (o Operator) copyObjects(ctx context.Context, dir string) (done httpapi.Bac
 			err = files.Verify(ctx, mirror.Copies(), name, want, object.MatchesHash)
 		}
 		switch {
-		case errors.Is(err, objects.ErrNotFound) || errors.Is(err, files.ErrChanged) || err == nil && (bytes != want || o.Depot.Changed(name)):
+		case errors.Is(err, objects.ErrNotFound) || errors.Is(err, files.ErrCorrupt) || err == nil && (bytes != want || o.Depot.IsCorrupt(name)):
 			done.Lost++
 		case err != nil:
 			return err

@@ -110,7 +110,7 @@ func (n *Node) deriveKeys() (err error) {
 // shareLinks lets a link to a file work on every node.
 func (n *Node) shareLinks() error {
 	if key := n.Host.SharedKey("links to files"); key != nil {
-		return n.Door.ShareLinks(key)
+		return n.Door.SetLinkKey(key)
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func (n *Node) mendFiles(ctx context.Context, doubts uint64) error {
 	hasAll := n.stock.take(doubts, n.Host.Applied())
 	if n.Config.Files.S3.Set() {
 		hasAll()
-		return n.Depot.DeleteLeftovers(n.unfinishedUploads)
+		return n.Depot.DeleteStaleUploads(n.unfinishedUploads)
 	}
 	fetched, failed := int64(0), error(nil)
 	err := feature.Objects(n.Host.Registry, n.DB, func(o feature.Object) error {
@@ -197,13 +197,13 @@ func (n *Node) mendFiles(ctx context.Context, doubts uint64) error {
 	if fetched+checked.Deleted > 0 {
 		n.Log.Info("the files of this node are those of the cluster again", "fetched", fetched, "deleted", checked.Deleted)
 	}
-	return errors.Join(failed, err, n.Depot.DeleteLeftovers(n.unfinishedUploads))
+	return errors.Join(failed, err, n.Depot.DeleteStaleUploads(n.unfinishedUploads))
 }
 
 // mendObject gets an object from another node, if it is missing here or known to be damaged.
 func (n *Node) mendObject(ctx context.Context, o feature.Object) (fetched bool, err error) {
 	name, bytes := files.Name(o.Tenant, o.Name), int64(o.Bytes)
-	if !n.Depot.Changed(name) || o.MatchesHash == nil {
+	if !n.Depot.IsCorrupt(name) || o.MatchesHash == nil {
 		return n.files.Fetch(ctx, name, bytes, o.MatchesHash)
 	}
 	if err := n.files.Replace(ctx, name, bytes, o.MatchesHash); err != nil {

@@ -30,7 +30,7 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.logged, Webhooks: n.Webhooks, Depot: n.Depot, BackupDir: n.BackupDir, Settings: n.settings, Mailbox: n.Config.Mailbox,
 		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now),
 	}
-	return httpapi.Console{Files: web.Console(), Questions: n.Console.Questions(), Now: steady}
+	return httpapi.Console{Files: web.Console(), Handlers: n.Console.Questions(), Now: steady}
 }
 
 // Notices returns what is wrong with the process and its configuration.

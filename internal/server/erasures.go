@@ -289,23 +289,23 @@ const (
 )
 
 // Erase implements httpapi.Admin.
-func (o Operator) Erase(tenant, user string) (httpapi.Erased, error) {
+func (o Operator) Erase(tenant, user string) (httpapi.EraseResult, error) {
 	who, err := o.Person(tenant, user)
 	if err != nil {
-		return httpapi.Erased{}, err
+		return httpapi.EraseResult{}, err
 	}
 	if _, err := o.CallAs(who, "Accounts.Erase", &pb.EraseAccountRequest{}); err != nil {
-		return httpapi.Erased{}, err
+		return httpapi.EraseResult{}, err
 	}
 	o.Log.Info("a user is erased by the operator")
 	for began := time.Now(); time.Since(began) < eraseFor; time.Sleep(eraseEvery) {
 		reply, err := o.CallAs(who, "Accounts.Erasure", &pb.ErasureRequest{})
 		if err != nil {
-			return httpapi.Erased{}, err
+			return httpapi.EraseResult{}, err
 		}
 		if far := reply.(*pb.ErasureResponse); far.Done {
-			return httpapi.Erased{User: user, At: time.UnixMilli(far.ErasedAt).UTC(), Places: int(far.Places)}, nil
+			return httpapi.EraseResult{User: user, At: time.UnixMilli(far.ErasedAt).UTC(), Places: int(far.Places)}, nil
 		}
 	}
-	return httpapi.Erased{}, entity.Errorf(entity.Unknown, "the user is signed out, and the server is still deleting their data; its log may say why it takes so long")
+	return httpapi.EraseResult{}, entity.Errorf(entity.Unknown, "the user is signed out, and the server is still deleting their data; its log may say why it takes so long")
 }

@@ -75,7 +75,7 @@ func (n *Node) write(to io.Writer, who entity.Caller, language string, allowed f
 // that is down. allowed is called twice a second.
 func (n *Node) fetchForCopy(who entity.Caller, place *pb.FilePlace, allowed func() error) (fetched *export.Fetched, err error) {
 	err = n.patiently(func() error {
-		f, err := n.Depot.Find(who, place, files.Whole)
+		f, err := n.Depot.Find(who, place, files.Original)
 		if err != nil {
 			return err
 		}

@@ -119,7 +119,7 @@ const tidyEvery = time.Hour
 // tidyFiles deletes the bytes that no follower will, until the node is stopped.
 func (n *Node) tidyFiles() {
 	if !n.Host.Clustered() { // Otherwise keepUp does it, when the rows are up to date.
-		if err := n.Depot.DeleteLeftovers(n.unfinishedUploads); err != nil && n.running() == nil {
+		if err := n.Depot.DeleteStaleUploads(n.unfinishedUploads); err != nil && n.running() == nil {
 			n.Log.Warn("uploads that are not needed any more cannot be deleted", "error", err)
 		}
 	}
@@ -167,7 +167,7 @@ func (n *Node) deleteDiscarded(tenant string) error {
 type backend struct {
 	*cluster.Node
 	submit func(*entity.Call, func(entity.Result))
-	depot  *files.Depot
+	depot  *files.Service
 }
 
 // Submit implements session.Backend and inward.Submitter.
@@ -182,7 +182,7 @@ func (b backend) Submit(c *entity.Call, done func(entity.Result)) {
 		if r.Err != nil {
 			err = r.Err
 		}
-		b.depot.Begun(req, err)
+		b.depot.ObserveBegin(req, err)
 		done(r)
 	})
 }
@@ -200,13 +200,13 @@ func (n *Node) scannerLink(owner entity.Caller, ref string) string {
 }
 
 // CheckFiles implements httpapi.Admin.
-func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.Checked, error) {
+func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.CheckResult, error) {
 	if !o.checking.TryLock() {
-		return files.Checked{}, entity.Errorf(entity.Conflict, "another check of the files is not finished yet")
+		return files.CheckResult{}, entity.Errorf(entity.Conflict, "another check of the files is not finished yet")
 	}
 	defer o.checking.Unlock()
 	if err := o.Host.CatchUp(); err != nil {
-		return files.Checked{}, err
+		return files.CheckResult{}, err
 	}
 	done, err := o.checkFiles(req.Delete, time.Time{})
 	if err == nil && req.Read { // That can take hours, so it holds no snapshot, which would keep deleted rows.
@@ -225,14 +225,14 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.Checked, erro
 	return done, err
 }
 
-func (n *Node) checkFiles(deleteUnnamed bool, settled time.Time) (files.Checked, error) {
+func (n *Node) checkFiles(deleteUnnamed bool, settled time.Time) (files.CheckResult, error) {
 	return n.Depot.Check(func(yield func(string, int64) error) error {
 		rows := n.DB.Snapshot()
 		return errors.Join(n.namedObjects(rows, yield), rows.Close())
 	}, deleteUnnamed, settled)
 }
 
-// namedObjects calls yield with each object that rows name, as files.Names does.
+// namedObjects calls yield with each object that rows name, as files.ObjectLister does.
 func (n *Node) namedObjects(rows entity.Reader, yield func(name string, bytes int64) error) error {
 	return feature.Objects(n.Host.Registry, rows, func(o feature.Object) error {
 		return yield(files.Name(o.Tenant, o.Name), int64(o.Bytes))

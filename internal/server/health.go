@@ -36,7 +36,7 @@ func (n *Node) checks() []httpapi.Check {
 		{Name: "erasures", Warns: true, Ready: n.Erasures.Warning},
 		{Name: FilesCheck, Warns: true, Ready: n.Depot.Warning},
 		{Name: "objects", Warns: true, Ready: n.Depot.LossWarning},
-		{Name: "uploads", Warns: true, Ready: n.Depot.RoomWarning},
+		{Name: "uploads", Warns: true, Ready: n.Depot.DiskSpaceWarning},
 		{Name: "codes", Warns: true, Ready: n.Desk.Warning},
 	}, n.rehearsalChecks()...)
 }

@@ -74,13 +74,13 @@ type Node struct {
 	// What is stored, and who runs the entities.
 	DB    *storage.DB
 	Index *storage.Scratch // nil: search is off
-	Depot *files.Depot
+	Depot *files.Service
 	Host  *cluster.Node
 
 	// What clients talk to.
 	Socket       *socket.Server
-	Door         *httpapi.Door
-	Desk         *signin.Desk
+	Door         *httpapi.Server
+	Desk         *signin.Service
 	translations *translate.Desk
 	Verifier     *auth.Verifier
 	certs        *certs.Source
@@ -94,7 +94,7 @@ type Node struct {
 	// What the operator talks to, and what it does for them.
 	InternalPort   net.Listener
 	OperatorSocket net.Listener
-	internal       *httpapi.Internal
+	internal       *httpapi.InternalServer
 	Console        *console.Console
 	logged         *monitor.Log
 	BackupDir      string
@@ -270,7 +270,7 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 		return err
 	}
 	// Clients use the same token many times, over HTTP and WebSocket.
-	tokens := auth.NewCache(n.Verifier, auth.CacheTokens)
+	tokens := auth.NewCache(n.Verifier, auth.DefaultCacheSize)
 	hub.Serve(backend{n.Host, n.Host.SubmitLocal, n.Depot}, lasting{tokens, n.Host.Now})
 	proxies, err := ratelimit.ParseProxies(n.Config.TrustedProxies)
 	if err != nil {
@@ -304,15 +304,15 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	n.Door, err = httpapi.New(limits, httpapi.Deps{
 		Registry: registry, Submitter: backend{n.Host, n.Host.Submit, n.Depot}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
 		Policy: n.Host.Policy, Now: steady, Metrics: n.Metrics, Log: n.Log, Page: page,
-		Exporter: Exporter{n}, Desk: n.Desk, Tenant: n.Host.Tenant, Docs: docsOf(n.Config, registry), Depot: n.Depot, Sites: n.sites,
-		Desks: map[string]httpapi.Desk{"Translations": n.translations, "Processors": registrar{n}}, Register: n.register,
+		Exporter: Exporter{n}, Handler: n.Desk, Tenant: n.Host.Tenant, Docs: docsOf(n.Config, registry), Files: n.Depot, Sites: n.sites,
+		Handlers: map[string]httpapi.Handler{"Translations": n.translations, "Processors": registrar{n}}, Processors: n.register,
 		AI: &aiapi.API{Worker: n.assist, Now: n.Host.Now, Log: n.Log},
 	})
 	if err != nil {
 		return fmt.Errorf("the HTTP server: %w", err)
 	}
 	if box := n.Config.Mailbox; box != nil {
-		n.Door.ShowHere(signin.MailboxPath, box.Text)
+		n.Door.ServeLocalText(signin.MailboxPath, box.Text)
 	}
 	if err := n.Webhooks.Serve(here{n.Host}); err != nil {
 		return fmt.Errorf("webhooks: %w", err)
@@ -344,15 +344,15 @@ func (n *Node) verifier() (*auth.Verifier, error) {
 	}
 	v, err := auth.NewVerifier(tenants, n.Host.Now)
 	if err == nil {
-		v.Latest, v.Personal = n.Host.MaxNow, n.personalIDs
+		v.Latest, v.OnPersonalID = n.Host.MaxNow, n.personalIDs
 	}
 	return v, err
 }
 
 // followers returns all followers of the journal, by name.
 func (n *Node) followers() map[string]host.Consumer {
-	all := map[string]host.Consumer{webhooks.Follower: n.Webhooks, push.Follower: n.push, assistants.Follower: n.assist}
-	for name, f := range n.Depot.Followers() {
+	all := map[string]host.Consumer{webhooks.ConsumerName: n.Webhooks, push.ConsumerName: n.push, assistants.Follower: n.assist}
+	for name, f := range n.Depot.Consumers() {
 		all[name] = f
 	}
 	if n.Config.Rehearsal {

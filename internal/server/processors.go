@@ -46,7 +46,7 @@ func (n *Node) register(tenant entity.Tenant) processors.Register {
 // registrar answers the service Processors.
 type registrar struct{ *Node }
 
-// Answer implements httpapi.Desk.
-func (r registrar) Answer(from *httpapi.Visit, req proto.Message) (proto.Message, error) {
+// Answer implements httpapi.Handler.
+func (r registrar) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
 	return r.register(from.Caller.Tenant).List(req.(*pb.ListProcessorsRequest).Language), nil
 }

@@ -27,7 +27,7 @@ func (n *Node) borrowsFiles() bool {
 func (n *Node) keepToItself(all map[string]host.Consumer) {
 	n.Log.Warn(datadir.RehearsalNote)
 	for name := range all {
-		if name != files.UploadsFollower && (name != files.DeletionsFollower || n.borrowsFiles()) {
+		if name != files.UploadsConsumer && (name != files.DeletionsConsumer || n.borrowsFiles()) {
 			all[name] = deaf{}
 		}
 	}

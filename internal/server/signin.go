@@ -16,7 +16,7 @@ import (
 // openDesk lets people sign in.
 func (n *Node) openDesk() error {
 	n.Desk = signin.New(signin.Deps{
-		Registry: n.Host.Registry, Node: n.Host, Secret: n.DB.Secret(), Steady: steady, Post: n.Webhooks.Post, Mailbox: n.Config.Mailbox, Log: n.Log,
+		Registry: n.Host.Registry, Node: n.Host, Secret: n.DB.Secret(), Monotonic: steady, Post: n.Webhooks.Post, Mailbox: n.Config.Mailbox, Log: n.Log,
 	})
 	if err := n.setAccounts(n.Config); err != nil {
 		return fmt.Errorf("sign-in: %w", err)
@@ -34,9 +34,9 @@ func (n *Node) setAccounts(cfg config.Config) error {
 			continue
 		}
 		key, err := n.Config.OwnKey(name)
-		maps, unread := signin.ReadNetworkMaps(t.SignIn.NetworkMaps)
+		maps, unread := signin.ReadGeoIP(t.SignIn.NetworkMaps)
 		if errs = append(errs, err, unread); err == nil && unread == nil {
-			n.Desk.Set(signin.Tenant{Config: t.SignIn, Name: name, Number: number, Policy: n.Host.Policy(number), Audience: t.Audience, Key: key, Maps: maps, Page: n.SignInURL})
+			n.Desk.Set(signin.Tenant{Config: t.SignIn, Name: name, Number: number, Policy: n.Host.Policy(number), Audience: t.Audience, Key: key, GeoIP: maps, Page: n.SignInURL})
 			n.inForce.change(name, func(is *config.Tenant) { is.SignIn = t.SignIn })
 		}
 	}

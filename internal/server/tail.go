@@ -42,7 +42,7 @@ func (n *Node) tailAtLeader(h *host.Host, asked tailQuestion) (result httpapi.Ta
 	if t.Recorded {
 		n.Log.Warn("an operator reads the messages of people", "operator", by, "tenant", req.Tenant, "reason", req.Reason)
 	}
-	result = httpapi.TailResult{After: t.Commit, Missed: t.Missed, Tenants: len(names), Events: []httpapi.Happening{}}
+	result = httpapi.TailResult{After: t.Commit, Missed: t.Missed, Tenants: len(names), Events: []httpapi.TailEvent{}}
 	size := 0
 	for _, e := range t.Events {
 		shown, err := eventJSON(e, q.Reads != nil)
@@ -50,7 +50,7 @@ func (n *Node) tailAtLeader(h *host.Host, asked tailQuestion) (result httpapi.Ta
 			result.Missed = true
 			break
 		}
-		result.Events = append(result.Events, httpapi.Happening{Tenant: names[e.Ref.Tenant], ConversationID: e.Ref.ID, Event: shown})
+		result.Events = append(result.Events, httpapi.TailEvent{Tenant: names[e.Ref.Tenant], ConversationID: e.Ref.ID, Event: shown})
 	}
 	return result, nil
 }

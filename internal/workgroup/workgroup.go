@@ -15,83 +15,83 @@ import (
 // ErrPanicked is what Try returns after a panic.
 var ErrPanicked = errors.New("it has panicked; the log says where")
 
-// A Crew is the goroutines of one follower.
-type Crew struct {
-	log     *slog.Logger
-	serving chan struct{} // closed by Serve
+// A Group is the goroutines of one follower.
+type Group struct {
+	log   *slog.Logger
+	ready chan struct{} // closed by Serve
 
-	working, finishing context.Context
-	stop, cut          context.CancelFunc
+	ctx, graceCtx       context.Context
+	cancel, cancelGrace context.CancelFunc
 
 	mu      sync.Mutex // held to call stop, and to begin a goroutine
 	running sync.WaitGroup
 }
 
 // New returns a Crew without goroutines.
-func New(log *slog.Logger) *Crew {
-	c := &Crew{log: log, serving: make(chan struct{})}
-	c.finishing, c.cut = context.WithCancel(context.Background())
-	c.working, c.stop = context.WithCancel(c.finishing)
-	return c
+func New(log *slog.Logger) *Group {
+	g := &Group{log: log, ready: make(chan struct{})}
+	g.graceCtx, g.cancelGrace = context.WithCancel(context.Background())
+	g.ctx, g.cancel = context.WithCancel(g.graceCtx)
+	return g
 }
 
-// Working ends with Stop.
-func (c *Crew) Working() context.Context { return c.working }
+// Context ends with Stop.
+func (g *Group) Context() context.Context { return g.ctx }
 
-// Finishing ends when the grace of Stop is over. It is for work that should not be cut off at once.
-func (c *Crew) Finishing() context.Context { return c.finishing }
+// GraceContext ends when the grace of Stop is over. It is for work that should not be cut off at once.
+func (g *Group) GraceContext() context.Context { return g.graceCtx }
 
-// Serve ends the wait of Served. Call it once.
-func (c *Crew) Serve() { close(c.serving) }
+// MarkReady ends the wait of Served. Call it once.
+func (g *Group) MarkReady() { close(g.ready) }
 
-// Served waits for Serve, because the host has events for its followers before they know the host. It returns false after Stop.
-func (c *Crew) Served() bool {
+// WaitReady waits for Serve, because the host has events for its followers before they know the host. It returns false after Stop.
+func (g *Group) WaitReady() bool {
 	select {
-	case <-c.working.Done():
+	case <-g.ctx.Done():
 		return false
-	case <-c.serving:
+	case <-g.ready:
 		return true
 	}
 }
 
 // Go begins work that ends with Stop at the latest, and reports whether it has. Work that owes somebody an answer uses Try.
-func (c *Crew) Go(work func()) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.working.Err() != nil {
+func (g *Group) Go(work func()) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.ctx.Err() != nil {
 		return false
 	}
-	c.running.Go(func() {
-		defer c.contain(new(error))
+	g.running.Go(func() {
+		defer g.recoverPanic(new(error))
 		work()
 	})
 	return true
 }
 
 // Try calls work, and returns its error or ErrPanicked.
-func (c *Crew) Try(work func() error) (err error) {
-	defer c.contain(&err)
+func (g *Group) Try(work func() error) (err error) {
+	defer g.recoverPanic(&err)
 	return work()
 }
 
-// contain logs only the type of a panic, because its value may have what somebody has written.
-func (c *Crew) contain(err *error) {
+// recoverPanic logs only the type of a panic, because its value may have what somebody has written.
+func (g *Group) recoverPanic(err *error) {
 	if p := recover(); p != nil {
-		c.log.Error("a follower panicked", "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
+		g.log.Error("a follower panicked", "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
 		*err = ErrPanicked
 	}
 }
 
 // Stop ends Working at once, and Finishing after a grace or with ctx. It returns when all goroutines have ended.
-func (c *Crew) Stop(ctx context.Context, grace time.Duration) {
-	c.mu.Lock()
-	c.stop()
-	c.mu.Unlock()
+func (g *Group) Stop(ctx context.Context, grace time.Duration) {
+	g.mu.Lock()
+	g.cancel()
+	g.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, grace)
 	defer cancel()
-	defer context.AfterFunc(ctx, c.cut)()
-	c.running.Wait()
-	c.cut()
+	defer context.AfterFunc(ctx, g.cancelGrace)()
+	g.running.Wait()
+	g.cancelGrace()
 }
 
 // Sleep waits, and reports whether a context has lasted.

@@ -13,12 +13,12 @@ import (
 
 func TestAPanicIsLoggedWithoutItsValue(t *testing.T) {
 	var log strings.Builder
-	c := workgroup.New(slog.New(slog.NewTextHandler(&log, nil)))
-	if err := c.Try(func() error { panic("a secret") }); !errors.Is(err, workgroup.ErrPanicked) {
+	g := workgroup.New(slog.New(slog.NewTextHandler(&log, nil)))
+	if err := g.Try(func() error { panic("a secret") }); !errors.Is(err, workgroup.ErrPanicked) {
 		t.Errorf("Try returns %v", err)
 	}
-	c.Go(func() { panic("a secret") })
-	c.Stop(t.Context(), 0)
+	g.Go(func() { panic("a secret") })
+	g.Stop(t.Context(), 0)
 	if got := log.String(); strings.Count(got, "a follower panicked") != 2 || strings.Contains(got, "secret") {
 		t.Errorf("the log has %s", got)
 	}
@@ -26,17 +26,17 @@ func TestAPanicIsLoggedWithoutItsValue(t *testing.T) {
 
 func TestStopWaitsForTheGraceAndBeginsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, began := workgroup.New(slog.New(slog.DiscardHandler)), time.Now()
+		g, began := workgroup.New(slog.New(slog.DiscardHandler)), time.Now()
 		var served bool
 		var worked, finished time.Duration
-		c.Go(func() {
-			served = c.Served() || workgroup.Sleep(c.Working(), time.Hour)
+		g.Go(func() {
+			served = g.WaitReady() || workgroup.Sleep(g.Context(), time.Hour)
 			worked = time.Since(began)
-			<-c.Finishing().Done()
+			<-g.GraceContext().Done()
 			finished = time.Since(began)
 		})
-		c.Stop(t.Context(), time.Second)
-		if served || worked != 0 || finished != time.Second || c.Go(func() {}) {
+		g.Stop(t.Context(), time.Second)
+		if served || worked != 0 || finished != time.Second || g.Go(func() {}) {
 			t.Errorf("served %v, worked for %v, finished after %v", served, worked, finished)
 		}
 	})

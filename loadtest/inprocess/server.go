@@ -128,7 +128,7 @@ func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, err
 	if s.board != nil {
 		s.board.tenant = s.tenant
 		s.board.hub.Serve(s.host, s.board)
-		s.board.hub.FlushBy(s.board)
+		s.board.hub.SetFlusher(s.board)
 	}
 	return s, nil
 }

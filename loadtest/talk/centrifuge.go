@@ -180,7 +180,7 @@ func (c Centrifuge) Read(b []byte, h Hearer) (n int, err error) {
 	case n == 0:
 		return 0, nil
 	case op == wire.Close:
-		code, reason := wire.Message{Op: op, Data: payload}.Closing()
+		code, reason := wire.Message{Op: op, Data: payload}.CloseStatus()
 		return n, ended(uint32(code), string(reason))
 	case op.Control():
 		return n, nil

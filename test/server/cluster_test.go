@@ -198,7 +198,7 @@ func TestANodeWithoutAMajoritySendsItsClientsAway(t *testing.T) {
 	ann := a.connect(t, "ann", "phone")
 	b.Close(t)
 	c.Close(t)
-	if code := servertest.Receive(t, ann.ended); code != uint32(session.CutOff.Code) {
+	if code := servertest.Receive(t, ann.ended); code != uint32(session.NoLeader.Code) {
 		t.Errorf("the connection ended with %d", code)
 	}
 	if out, err := a.Call("bob", "Messages.History", `{"conversation_id":`+id.String()+`}`); err == nil {

@@ -25,7 +25,7 @@ import (
 )
 
 // checkFiles runs kith files check.
-func (s *testServer) checkFiles(t testing.TB, deleteUnnamed bool) (done files.Checked, failed error) {
+func (s *testServer) checkFiles(t testing.TB, deleteUnnamed bool) (done files.CheckResult, failed error) {
 	t.Helper()
 	var out bytes.Buffer
 	failed = (&cli.FilesCheckCmd{AdminFlags: s.adminFlags(), Delete: deleteUnnamed, JSON: true}).Execute(&out)

@@ -23,7 +23,7 @@ func TestTheDashboardAndTheAlertsUseMetricsThatExist(t *testing.T) {
 	must(t, err) // Only a server with TLS has its metric,
 	_, err = s.Host.Invite("127.0.0.1:0")
 	must(t, err) // and only a member of a cluster those of one.
-	resp, err := httpapi.Operator("").Get("http://" + s.InternalPort.Addr().String() + "/metrics")
+	resp, err := httpapi.OperatorClient("").Get("http://" + s.InternalPort.Addr().String() + "/metrics")
 	must(t, err)
 	metrics, err := io.ReadAll(resp.Body)
 	must(t, errors.Join(err, resp.Body.Close()))
@@ -49,7 +49,7 @@ func TestTheDashboardAndTheAlertsUseMetricsThatExist(t *testing.T) {
 func TestBriefMetricsLeaveOutThoseOfEachMethod(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	for query, want := range map[string]bool{"": true, "?brief": false} {
-		resp, err := httpapi.Operator("").Get("http://" + s.InternalPort.Addr().String() + "/metrics" + query)
+		resp, err := httpapi.OperatorClient("").Get("http://" + s.InternalPort.Addr().String() + "/metrics" + query)
 		must(t, err)
 		text, err := io.ReadAll(resp.Body)
 		must(t, errors.Join(err, resp.Body.Close()))

@@ -18,17 +18,17 @@ import (
 )
 
 const (
-	// Stay is how long two phones must be together. People who only pass each other have not met.
-	Stay = 5 * time.Minute
-	// Weakest is the signal, in dBm, below which a phone is too far away or behind a wall.
-	Weakest = -80
+	// MinContactTime is how long two phones must be together. People who only pass each other have not met.
+	MinContactTime = 5 * time.Minute
+	// MinSignal is the signal, in dBm, below which a phone is too far away or behind a wall.
+	MinSignal = -80
 
-	// patience is how long a phone waits to see another one again. By then that has another radio address.
-	patience = 20 * time.Minute
+	// greetingTimeout is how long a phone waits to see another one again. By then that has another radio address.
+	greetingTimeout = 20 * time.Minute
 	// maxGreeted bounds the phones that one waits for, in a crowd or beside somebody who makes up addresses.
 	maxGreeted = 200
-	// areaLife is how long a phone remembers where it has met somebody: as long as a server usually lists them.
-	areaLife = 14 * 24 * time.Hour
+	// areaTTL is how long a phone remembers where it has met somebody: as long as a server usually lists them.
+	areaTTL = 14 * 24 * time.Hour
 
 	keyBytes, helloBytes, proofBytes = 32, 32 + 4, meeting.WordBytes / 2
 )
@@ -70,9 +70,9 @@ type greeting struct {
 	done        bool
 }
 
-// Moves takes a fix, and returns the cell for Nearby.Show or Nearby.Move. At a private place there is none, and
+// Move takes a fix, and returns the cell for Nearby.Show or Nearby.Move. At a private place there is none, and
 // the app calls Nearby.Hide.
-func (p *Phone) Moves(f geo.Fix) (cell geo.Area, private bool) {
+func (p *Phone) Move(f geo.Fix) (cell geo.Area, private bool) {
 	p.forgetAreas(f.At)
 	if p.fix, p.cell = f, 0; p.Private.Contains(f) {
 		return 0, true
@@ -81,10 +81,10 @@ func (p *Phone) Moves(f geo.Fix) (cell geo.Area, private bool) {
 	return p.cell, false
 }
 
-// Sees greets another phone, or asks whether it is still there. It does nothing if neither is due.
-func (p *Phone) Sees(s Sighting, other Radio) error {
+// Discover greets another phone, or asks whether it is still there. It does nothing if neither is due.
+func (p *Phone) Discover(s Sighting, other Radio) error {
 	switch g := p.known(s); {
-	case s.Signal < Weakest, p.silent():
+	case s.Signal < MinSignal, p.silent():
 	case g == nil && len(p.greeted) < maxGreeted:
 		key, part := newKey(), meeting.PartOf(s.At)
 		theirs, err := other.Exchange(binary.BigEndian.AppendUint32(key.PublicKey().Bytes(), uint32(part)))
@@ -107,10 +107,10 @@ func (p *Phone) Sees(s Sighting, other Radio) error {
 
 var errStranger = errors.New("this is not the phone that was greeted five minutes ago")
 
-// Answers returns what a phone reads that has connected to this one and written something.
-func (p *Phone) Answers(s Sighting, written []byte) ([]byte, error) {
+// Answer returns what a phone reads that has connected to this one and written something.
+func (p *Phone) Answer(s Sighting, written []byte) ([]byte, error) {
 	switch g := p.known(s); {
-	case s.Signal < Weakest, p.silent(): // The other one must not learn that this place is private.
+	case s.Signal < MinSignal, p.silent(): // The other one must not learn that this place is private.
 		return nil, errors.New("the other phone is too far away")
 	case len(written) == helloBytes && len(p.greeted) < maxGreeted:
 		key, part := newKey(), meeting.Part(binary.BigEndian.Uint32(written[keyBytes:]))
@@ -142,18 +142,20 @@ func (p *Phone) silent() bool {
 }
 
 func (p *Phone) forgetAreas(now time.Time) {
-	oldest := meeting.PartOf(now.Add(-areaLife))
+	oldest := meeting.PartOf(now.Add(-areaTTL))
 	maps.DeleteFunc(p.areas, func(part meeting.Part, _ []geo.Area) bool { return part < oldest })
 }
 
 // known forgets what is old, and returns the greeting of a phone, or nil.
 func (p *Phone) known(s Sighting) *greeting {
 	p.forgetAreas(s.At)
-	maps.DeleteFunc(p.greeted, func(_ string, g *greeting) bool { return s.At.Sub(g.at).Abs() > patience })
+	maps.DeleteFunc(p.greeted, func(_ string, g *greeting) bool { return s.At.Sub(g.at).Abs() > greetingTimeout })
 	return p.greeted[s.Address]
 }
 
-func (g *greeting) due(s Sighting) bool { return g != nil && !g.done && s.At.Sub(g.at) >= Stay }
+func (g *greeting) due(s Sighting) bool {
+	return g != nil && !g.done && s.At.Sub(g.at) >= MinContactTime
+}
 
 func newKey() *ecdh.PrivateKey {
 	key, _ := ecdh.X25519().GenerateKey(rand.Reader) // Random numbers never fail.
@@ -196,13 +198,13 @@ func (p *Phone) rememberArea(part meeting.Part) {
 	}
 }
 
-// Air returns the radio of a phone as another one reaches it in a simulation. by is how it sees that other one.
-func Air(p *Phone, by Sighting) Radio { return air{p, by} }
+// SimulatedRadio returns the radio of a phone as another one reaches it in a simulation. by is how it sees that other one.
+func SimulatedRadio(p *Phone, by Sighting) Radio { return simulatedRadio{p, by} }
 
-type air struct {
+type simulatedRadio struct {
 	*Phone
 	by Sighting
 }
 
 // Exchange implements Radio.
-func (a air) Exchange(written []byte) ([]byte, error) { return a.Answers(a.by, written) }
+func (a simulatedRadio) Exchange(written []byte) ([]byte, error) { return a.Answer(a.by, written) }

@@ -22,9 +22,9 @@ func TestPhonesThatStayTogetherKeepTheSameWord(t *testing.T) {
 		words   int
 	}{
 		{"five minutes", 5, func(int) int { return -60 }, 0, 1},
-		{"a quarter of an hour", 15, func(int) int { return Weakest }, 0, 1},
+		{"a quarter of an hour", 15, func(int) int { return MinSignal }, 0, 1},
 		{"passing by", 4, func(int) int { return -60 }, 0, 0},
-		{"behind a wall", 15, func(int) int { return Weakest - 1 }, 0, 0},
+		{"behind a wall", 15, func(int) int { return MinSignal - 1 }, 0, 0},
 		{"walking away", 15, func(minute int) int { return -70 - 3*minute }, 0, 0},
 		{"a clock is an hour ahead", 5, func(int) int { return -60 }, time.Hour, 1},
 		{"a clock is a day behind", 15, func(int) int { return -60 }, -24 * time.Hour, 0},
@@ -32,7 +32,7 @@ func TestPhonesThatStayTogetherKeepTheSameWord(t *testing.T) {
 		var a, b Phone
 		for minute := range c.minutes + 1 {
 			at := evening.Add(time.Duration(minute) * time.Minute)
-			_ = a.Sees(Sighting{"b", c.signal(minute), at}, Air(&b, Sighting{"a", c.signal(minute), at.Add(c.off)})) // The words show it.
+			_ = a.Discover(Sighting{"b", c.signal(minute), at}, SimulatedRadio(&b, Sighting{"a", c.signal(minute), at.Add(c.off)})) // The words show it.
 		}
 		if as, bs := a.Words(), b.Words(); len(as[meeting.PartOf(evening)]) != c.words || !reflect.DeepEqual(as, bs) {
 			t.Errorf("%s: the phones keep %x and %x, want %d of the same", c.name, as, bs, c.words)
@@ -55,8 +55,8 @@ func (t tap) Exchange(written []byte) ([]byte, error) {
 func TestWhoeverListensHearsNoWordAndCannotReplayAMeeting(t *testing.T) {
 	var a, b Phone
 	var heard [][]byte
-	for _, at := range []time.Time{evening, evening.Add(Stay)} {
-		if err := a.Sees(Sighting{"b", -60, at}, tap{Air(&b, Sighting{"a", -60, at}), &heard}); err != nil {
+	for _, at := range []time.Time{evening, evening.Add(MinContactTime)} {
+		if err := a.Discover(Sighting{"b", -60, at}, tap{SimulatedRadio(&b, Sighting{"a", -60, at}), &heard}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -65,10 +65,10 @@ func TestWhoeverListensHearsNoWordAndCannotReplayAMeeting(t *testing.T) {
 		t.Error("the word was in the air")
 	}
 	later := evening.Add(time.Hour)
-	if key, err := b.Answers(Sighting{"a", -60, later}, heard[0]); err != nil || bytes.Equal(key, heard[1]) {
+	if key, err := b.Answer(Sighting{"a", -60, later}, heard[0]); err != nil || bytes.Equal(key, heard[1]) {
 		t.Errorf("greeted again, the phone answers %x, %v; want a new key", key, err)
 	}
-	if _, err := b.Answers(Sighting{"a", -60, later.Add(Stay)}, heard[2]); err == nil || len(b.Words()) > 0 {
+	if _, err := b.Answer(Sighting{"a", -60, later.Add(MinContactTime)}, heard[2]); err == nil || len(b.Words()) > 0 {
 		t.Error("a meeting that was played again counts")
 	}
 }
@@ -76,9 +76,9 @@ func TestWhoeverListensHearsNoWordAndCannotReplayAMeeting(t *testing.T) {
 func TestAPhoneInACrowdKeepsLittle(t *testing.T) {
 	var me Phone
 	crowd := make([]Phone, 2*maxGreeted)
-	for _, at := range []time.Time{evening, evening.Add(Stay)} {
+	for _, at := range []time.Time{evening, evening.Add(MinContactTime)} {
 		for i := range crowd {
-			_ = crowd[i].Sees(Sighting{"me", -60, at}, Air(&me, Sighting{fmt.Sprint(i), -60, at})) // Half of them are refused.
+			_ = crowd[i].Discover(Sighting{"me", -60, at}, SimulatedRadio(&me, Sighting{fmt.Sprint(i), -60, at})) // Half of them are refused.
 		}
 	}
 	if greeted, words := len(me.greeted), len(me.Words()[meeting.PartOf(evening)]); greeted != maxGreeted || words != meeting.MaxWords {
@@ -93,7 +93,7 @@ func north(metres, accuracy float64) geo.Fix {
 
 // sees lets one phone see another one, and returns what was in the air.
 func sees(a, b *Phone, at time.Time) (heard [][]byte) {
-	_ = a.Sees(Sighting{"b", -60, at}, tap{Air(b, Sighting{"a", -60, at}), &heard}) // The words show it.
+	_ = a.Discover(Sighting{"b", -60, at}, tap{SimulatedRadio(b, Sighting{"a", -60, at}), &heard}) // The words show it.
 	return heard
 }
 
@@ -114,7 +114,7 @@ func TestAPhoneAtAPrivatePlaceNeitherGreetsNorAnswers(t *testing.T) {
 		for _, connects := range []bool{true, false} {
 			me, other := &Phone{Private: geo.PrivacyZones{north(-9000, 20), north(0, 20)}}, &Phone{}
 			for i, f := range c.fixes {
-				if cell, private := me.Moves(f); i == len(c.fixes)-1 && (private != c.private || private != (cell == 0)) {
+				if cell, private := me.Move(f); i == len(c.fixes)-1 && (private != c.private || private != (cell == 0)) {
 					t.Errorf("%s: it says %v, private: %v", c.name, cell, private)
 				}
 			}
@@ -123,7 +123,7 @@ func TestAPhoneAtAPrivatePlaceNeitherGreetsNorAnswers(t *testing.T) {
 				a, b, said = me, other, 0
 			}
 			heard := sees(a, b, evening)
-			sees(a, b, evening.Add(Stay))
+			sees(a, b, evening.Add(MinContactTime))
 			if silent, met := len(heard) == 0 || heard[said] == nil, len(me.Words())+len(other.Words()); silent != c.private || (met == 0) != c.private {
 				t.Errorf("%s, connects: %v: silent: %v, and %d phones keep a word", c.name, connects, silent, met)
 			}
@@ -133,11 +133,11 @@ func TestAPhoneAtAPrivatePlaceNeitherGreetsNorAnswers(t *testing.T) {
 
 func TestAGreetingDoesNotCountAtAPlaceThatWasMarkedSince(t *testing.T) {
 	var me, other Phone
-	me.Moves(north(0, 20))
+	me.Move(north(0, 20))
 	sees(&me, &other, evening)
 	me.Private = geo.PrivacyZones{north(0, 20)}
-	sees(&me, &other, evening.Add(Stay))
-	_ = other.Sees(Sighting{"a", -60, evening.Add(Stay)}, Air(&me, Sighting{"b", -60, evening.Add(Stay)})) // The words show it.
+	sees(&me, &other, evening.Add(MinContactTime))
+	_ = other.Discover(Sighting{"a", -60, evening.Add(MinContactTime)}, SimulatedRadio(&me, Sighting{"b", -60, evening.Add(MinContactTime)})) // The words show it.
 	if len(me.Words())+len(other.Words()) > 0 {
 		t.Error("they have met")
 	}
@@ -151,11 +151,11 @@ func TestAPhoneRemembersForTwoWeeksInWhichAreasItHasMetSomebody(t *testing.T) {
 		metres    float64
 		stay      time.Duration
 		something bool // new to remember
-	}{{0, Stay, true}, {10, Stay, false}, {3000, time.Minute, false}, {6000, Stay, true}} {
+	}{{0, MinContactTime, true}, {10, MinContactTime, false}, {3000, time.Minute, false}, {6000, MinContactTime, true}} {
 		var other Phone
 		f := north(c.metres, 20)
 		f.At = noon.Add(time.Duration(i) * time.Hour)
-		if cell, _ := me.Moves(f); c.something {
+		if cell, _ := me.Move(f); c.something {
 			want = append(want, cell)
 		}
 		sees(&me, &other, f.At)
@@ -165,8 +165,8 @@ func TestAPhoneRemembersForTwoWeeksInWhichAreasItHasMetSomebody(t *testing.T) {
 		}
 	}
 	me.Words()
-	for _, after := range []time.Duration{areaLife, areaLife + 6*time.Hour} {
-		me.Moves(geo.Fix{At: noon.Add(after)})
+	for _, after := range []time.Duration{areaTTL, areaTTL + 6*time.Hour} {
+		me.Move(geo.Fix{At: noon.Add(after)})
 		if got := me.Where(meeting.PartOf(noon)); !reflect.DeepEqual(got, want) {
 			t.Errorf("after %v it remembers %v, want %v", after, got, want)
 		}

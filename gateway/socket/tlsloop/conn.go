@@ -2,7 +2,7 @@
 //
 // A tls.Conn blocks, which an event loop must not do. But crypto/tls lets a Read be
 // repeated after a temporary error, such as a timeout. So on a loop, a Read without
-// data returns such an error (ErrLater). Go guarantees this for timeouts only, so the
+// data returns such an error (ErrWouldBlock). Go guarantees this for timeouts only, so the
 // tests have to pass with each new version of Go. A handshake cannot be repeated; it
 // needs a goroutine until it is complete.
 package tlsloop
@@ -23,35 +23,35 @@ const RecordBytes = 16 << 10
 // one for the handshake, then one on an event loop, or another blocking one.
 type Conn struct {
 	*tls.Conn
-	under *under
-	begun bool // Read has been called
+	transport *transport
+	begun     bool // Read has been called
 }
 
 // Server returns the server side of a TLS connection.
 func Server(c net.Conn, cfg *tls.Config) *Conn {
-	u := &under{Conn: c, rationed: true, ration: maxHandshakeBytes}
-	return &Conn{Conn: tls.Server(u, cfg), under: u}
+	tr := &transport{Conn: c, limited: true, readBudget: maxHandshakeBytes}
+	return &Conn{Conn: tls.Server(tr, cfg), transport: tr}
 }
 
 // Client returns the client side of a TLS connection.
 func Client(c net.Conn, cfg *tls.Config) *Conn {
-	u := &under{Conn: c}
-	return &Conn{Conn: tls.Client(u, cfg), under: u}
+	tr := &transport{Conn: c}
+	return &Conn{Conn: tls.Client(tr, cfg), transport: tr}
 }
 
-// Under returns the underlying connection.
-func (c *Conn) Under() net.Conn { return c.under.Conn }
+// Transport returns the underlying connection.
+func (c *Conn) Transport() net.Conn { return c.transport.Conn }
 
-// Move replaces the underlying connection. early is what was already read from the new
+// SetTransport replaces the underlying connection. early is what was already read from the new
 // one.
-func (c *Conn) Move(to net.Conn, early []byte) { c.under.Conn = &Ahead{to, early} }
+func (c *Conn) SetTransport(to net.Conn, early []byte) { c.transport.Conn = &PrefixConn{to, early} }
 
 // MoveToLoop replaces the underlying connection by one on an event loop. From then on
-// the Conn may only be used on that loop, and Read returns ErrLater if there is no
+// the Conn may only be used on that loop, and Read returns ErrWouldBlock if there is no
 // data.
-func (c *Conn) MoveToLoop(to gnet.Conn, early []byte) { c.Move(onLoop{to}, early) }
+func (c *Conn) MoveToLoop(to gnet.Conn, early []byte) { c.SetTransport(loopConn{to}, early) }
 
-// Append appends the next decrypted data to b. It returns ErrLater if there is none yet.
+// Append appends the next decrypted data to b. It returns ErrWouldBlock if there is none yet.
 func (c *Conn) Append(b []byte) ([]byte, error) {
 	b = slices.Grow(b, RecordBytes)
 	n, err := c.Read(b[len(b):cap(b)])
@@ -64,51 +64,51 @@ func (c *Conn) Append(b []byte) ([]byte, error) {
 // Unread takes the bytes that were received but not decrypted, so that the connection
 // can be moved away from its event loop.
 func (c *Conn) Unread() []byte {
-	a, ok := c.under.Conn.(*Ahead)
+	p, ok := c.transport.Conn.(*PrefixConn)
 	if !ok {
 		return nil
 	}
-	early := a.Early
-	if loop, ok := a.Conn.(onLoop); ok {
+	early := p.Prefix
+	if loop, ok := p.Conn.(loopConn); ok {
 		b, _ := loop.Next(-1) // It cannot fail: it takes only buffered data.
 		early = slices.Concat(early, b)
 	}
-	a.Early = nil
+	p.Prefix = nil
 	return early
 }
 
-// Ahead is a connection from which some bytes were already read. Read returns them
+// PrefixConn is a connection from which some bytes were already read. Read returns them
 // first.
-type Ahead struct {
+type PrefixConn struct {
 	net.Conn
-	Early []byte // what to return first
+	Prefix []byte // what to return first
 }
 
-func (a *Ahead) Read(b []byte) (n int, err error) {
-	if len(a.Early) == 0 {
-		a.Early = nil
-		return a.Conn.Read(b)
+func (p *PrefixConn) Read(b []byte) (n int, err error) {
+	if len(p.Prefix) == 0 {
+		p.Prefix = nil
+		return p.Conn.Read(b)
 	}
-	n = copy(b, a.Early)
-	a.Early = a.Early[n:]
+	n = copy(b, p.Prefix)
+	p.Prefix = p.Prefix[n:]
 	return n, nil
 }
 
-// onLoop adapts a gnet connection for TLS. Its Read never blocks.
-type onLoop struct{ gnet.Conn }
+// loopConn adapts a gnet connection for TLS. Its Read never blocks.
+type loopConn struct{ gnet.Conn }
 
-func (o onLoop) Read(b []byte) (int, error) {
+func (o loopConn) Read(b []byte) (int, error) {
 	if o.InboundBuffered() == 0 {
-		return 0, ErrLater
+		return 0, ErrWouldBlock
 	}
 	return o.Conn.Read(b)
 }
 
-// ErrLater is returned by a Read that would block.
-var ErrLater net.Error = later{}
+// ErrWouldBlock is returned by a Read that would block.
+var ErrWouldBlock net.Error = wouldBlockError{}
 
-type later struct{}
+type wouldBlockError struct{}
 
-func (later) Error() string   { return "no data yet" }
-func (later) Timeout() bool   { return true }
-func (later) Temporary() bool { return true }
+func (wouldBlockError) Error() string   { return "no data yet" }
+func (wouldBlockError) Timeout() bool   { return true }
+func (wouldBlockError) Temporary() bool { return true }

@@ -37,7 +37,7 @@ func TestOnlyDataRenewsTheRation(t *testing.T) {
 	if n, err := io.CopyN(io.Discard, server, sent); err != nil {
 		t.Fatalf("read %d bytes of full records: %v", n, err)
 	}
-	server.under.ration -= RecordBytes // As after one record of a handshake message.
+	server.transport.readBudget -= RecordBytes // As after one record of a handshake message.
 	if _, err := server.Read(make([]byte, 1)); !errors.Is(err, errNoData) {
 		t.Errorf("the second record without data gives %v, want %v", err, errNoData)
 	}

@@ -194,7 +194,7 @@ func (w *webhook) post(ctx context.Context, q inquiry) ([]byte, error) {
 	}
 	switch {
 	case err != nil:
-		_, err = outbound.Explain(err)
+		_, err = outbound.Classify(err)
 		return nil, err
 	case resp.StatusCode != http.StatusOK:
 		return nil, fmt.Errorf("the endpoint answered %d", resp.StatusCode)

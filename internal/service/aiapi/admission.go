@@ -53,7 +53,7 @@ var refusals = map[pb.Generated_Ending]*httpapi.AIError{
 type use struct {
 	*assistants.Course
 	api  *API
-	q    *httpapi.Inquiry
+	q    *httpapi.AIRequest
 	stop func() // ends the checks
 
 	texts pb.UseTexts
@@ -75,7 +75,7 @@ type receipt struct {
 }
 
 // admit counts a question and begins its record. The context that it returns also ends when the question may not go on.
-func (api *API) admit(ctx context.Context, q *httpapi.Inquiry, a *assistants.Assistant, withTools bool) (context.Context, *use, error) {
+func (api *API) admit(ctx context.Context, q *httpapi.AIRequest, a *assistants.Assistant, withTools bool) (context.Context, *use, error) {
 	course := api.Worker.Course(a, q.Caller, q.Call)
 	switch refusal, err := course.Admit(&pb.AdmitQuestionRequest{WithTools: withTools}); {
 	case err != nil:

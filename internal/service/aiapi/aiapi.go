@@ -37,7 +37,7 @@ var errNoModel = &httpapi.AIError{
 }
 
 // Models answers /v1/models with the tenant's assistants, or with one of them.
-func (api *API) Models(_ context.Context, q *httpapi.Inquiry) (any, error) {
+func (api *API) Models(_ context.Context, q *httpapi.AIRequest) (any, error) {
 	if q.Model != "" {
 		a, err := api.assistant(q, q.Model)
 		if err != nil {
@@ -62,14 +62,14 @@ func nameOf(item *pb.AssistantItem) string {
 	return strings.TrimPrefix(item.UserId, entity.AssistantPrefix)
 }
 
-func (api *API) assistant(q *httpapi.Inquiry, name string) (*assistants.Assistant, error) {
+func (api *API) assistant(q *httpapi.AIRequest, name string) (*assistants.Assistant, error) {
 	if a := api.Worker.Assistant(q.Caller.Tenant, name); a != nil {
 		return a, nil
 	}
 	return nil, errNoModel
 }
 
-func (api *API) firstAssistant(q *httpapi.Inquiry) (*assistants.Assistant, error) {
+func (api *API) firstAssistant(q *httpapi.AIRequest) (*assistants.Assistant, error) {
 	list, err := assistants.Call[*pb.ListAssistantsResponse](q.Call, &pb.ListAssistantsRequest{})
 	switch {
 	case err != nil:

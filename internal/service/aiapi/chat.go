@@ -34,7 +34,7 @@ type chat struct {
 }
 
 // Chat answers /v1/chat/completions.
-func (api *API) Chat(ctx context.Context, q *httpapi.Inquiry) (any, error) {
+func (api *API) Chat(ctx context.Context, q *httpapi.AIRequest) (any, error) {
 	req, err := parseChat(q.Body)
 	if err != nil {
 		return nil, err

@@ -21,7 +21,7 @@ const (
 )
 
 // Embeddings answers /v1/embeddings with the assistant's model for that.
-func (api *API) Embeddings(ctx context.Context, q *httpapi.Inquiry) (_ any, err error) {
+func (api *API) Embeddings(ctx context.Context, q *httpapi.AIRequest) (_ any, err error) {
 	var req struct {
 		Model      string `json:"model"`
 		Input      texts  `json:"input"`
@@ -89,7 +89,7 @@ var categories = strings.Fields("harassment harassment/threatening hate hate/thr
 
 // Moderations answers /v1/moderations with the verdicts that questions with these texts would get. It counts as a
 // question: the texts may leave for a remote reviewer, and nobody is to try out the rules without a limit.
-func (api *API) Moderations(ctx context.Context, q *httpapi.Inquiry) (_ any, err error) {
+func (api *API) Moderations(ctx context.Context, q *httpapi.AIRequest) (_ any, err error) {
 	var req struct {
 		Model string `json:"model"`
 		Input texts  `json:"input"`

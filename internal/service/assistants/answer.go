@@ -97,7 +97,7 @@ func (a *answer) begin(ctx context.Context) bool {
 		asker := entity.UserCaller(a.in.Tenant, begun.Asker, "")
 		// Without the context of the answer, because a question that was admitted must be settled.
 		a.Course = a.w.Course(assistant, asker, func(req proto.Message) (proto.Message, error) {
-			return call[proto.Message](a.w.crew.Working(), a.w, asker, req)
+			return call[proto.Message](a.w.crew.Context(), a.w, asker, req)
 		})
 	}
 	return a.Course != nil
@@ -290,7 +290,7 @@ func (a *answer) write(ctx context.Context, ending pb.Generated_Ending) error {
 	for last := false; !last; {
 		req := &pb.WriteAnswerRequest{Offset: uint32(a.offset), Text: entity.Truncate(a.text.String()[a.written:], pieceBytes)}
 		if last = a.written+len(req.Text) == a.text.Len(); last && ending != pb.Generated_ENDING_UNSPECIFIED {
-			req.Ending, ctx = ending, a.w.crew.Working() // AnswerEnded may come before the reply.
+			req.Ending, ctx = ending, a.w.crew.Context() // AnswerEnded may come before the reply.
 		}
 		if err := a.tell(ctx, req); err != nil {
 			return err
@@ -311,11 +311,11 @@ func (a *answer) tell(ctx context.Context, req *pb.WriteAnswerRequest) error {
 
 // settle completes the record of a question that has ended.
 func (a *answer) settle() {
-	if a.Course == nil || a.w.crew.Working().Err() != nil {
+	if a.Course == nil || a.w.crew.Context().Err() != nil {
 		return
 	}
 	if a.Outcome.Ending == 0 { // The conversation has ended it, unless a call has failed. Then it asks for it again.
-		said, _ := call[*pb.AnswerEndingResponse](a.w.crew.Working(), a.w, entity.Caller{Tenant: a.in.Tenant}, &pb.AnswerEndingRequest{ConversationId: a.in.ID, Question: a.question})
+		said, _ := call[*pb.AnswerEndingResponse](a.w.crew.Context(), a.w, entity.Caller{Tenant: a.in.Tenant}, &pb.AnswerEndingRequest{ConversationId: a.in.ID, Question: a.question})
 		if a.Outcome.Ending = said.GetEnding(); a.Outcome.Ending == 0 {
 			return
 		}

@@ -146,7 +146,7 @@ type Worker struct {
 	metrics    *metrics
 	startedAt  int64 // Unix milliseconds
 
-	crew    *workgroup.Crew
+	crew    *workgroup.Group
 	node    Node                     // set by Serve
 	tenants map[entity.Tenant]string // their names; set by Serve
 
@@ -185,7 +185,7 @@ func (w *Worker) Serve(node Node) {
 			w.tenants[t] = name
 		}
 	}
-	w.crew.Serve()
+	w.crew.MarkReady()
 }
 
 // Stop ends all work. The answers stay open, and are begun again after the next start.
@@ -227,11 +227,11 @@ func (w *Worker) Wants(entity.Tenant) bool { return true }
 // Handle implements host.Consumer.
 func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	w.crew.Go(func() {
-		if !w.crew.Served() {
+		if !w.crew.WaitReady() {
 			return // The event comes again after the next start.
 		}
 		defer done(nil)
-		waiting, err := call[*pb.WaitingAnswersResponse](w.crew.Working(), w, entity.Caller{Tenant: e.Ref.Tenant}, &pb.WaitingAnswersRequest{ConversationId: e.Ref.ID})
+		waiting, err := call[*pb.WaitingAnswersResponse](w.crew.Context(), w, entity.Caller{Tenant: e.Ref.Tenant}, &pb.WaitingAnswersRequest{ConversationId: e.Ref.ID})
 		if err == nil { // Otherwise the conversation asks again.
 			w.match(e, waiting.Questions)
 		}
@@ -248,13 +248,13 @@ func (w *Worker) match(e entity.JournalEntry, questions []uint64) {
 		}
 	}
 	for _, question := range questions {
-		if w.answers[e.Ref][question] != nil || w.count == maxAnswers || w.crew.Working().Err() != nil {
+		if w.answers[e.Ref][question] != nil || w.count == maxAnswers || w.crew.Context().Err() != nil {
 			continue
 		}
 		if w.answers[e.Ref] == nil {
 			w.answers[e.Ref] = map[uint64]context.CancelFunc{}
 		}
-		ctx, cancel := context.WithCancel(w.crew.Working())
+		ctx, cancel := context.WithCancel(w.crew.Context())
 		w.answers[e.Ref][question] = cancel
 		w.count++
 		w.metrics.open.Inc()

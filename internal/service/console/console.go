@@ -44,7 +44,7 @@ type Console struct {
 	Monitor   *monitor.Monitor
 	Log       *monitor.Log
 	Webhooks  *webhooks.Worker
-	Depot     *files.Depot
+	Depot     *files.Service
 	BackupDir string
 	Settings  func() []Setting
 	Mailbox   *signin.Mailbox // may be nil
@@ -57,36 +57,36 @@ type Console struct {
 type none = struct{}
 
 // Questions returns everything that can be asked, by its path.
-func (c *Console) Questions() map[string]httpapi.Question {
-	return map[string]httpapi.Question{
-		"overview":             httpapi.Asks(c.overview),
-		"users":                httpapi.Asks(c.users),
-		"user":                 httpapi.Asks(c.user),
-		"user/sign-out":        httpapi.Asks(c.signOut),
-		"user/suspend":         httpapi.Asks(c.suspend),
-		"user/reinstate":       httpapi.Asks(c.reinstate),
-		"user/age":             httpapi.Asks(c.correctAge),
-		"user/dismiss-reports": httpapi.Asks(c.dismissReports),
-		"ages":                 httpapi.Asks(c.doubted),
-		"reports":              httpapi.Asks(c.reports),
-		"reports/case":         httpapi.Asks(c.report),
-		"reports/file":         httpapi.Asks(c.reportedFile),
-		"reports/decide":       httpapi.Asks(c.decide),
-		"conversations":        httpapi.Asks(c.conversations),
-		"conversation":         httpapi.Asks(c.conversation),
-		"live":                 httpapi.Asks(c.live),
-		"webhooks":             httpapi.Asks(c.webhooks),
-		"webhooks/again":       httpapi.Asks(c.sendAgain),
-		"storage":              httpapi.Asks(c.storage),
-		"backups":              httpapi.Asks(c.backups),
+func (c *Console) Questions() map[string]httpapi.ConsoleHandler {
+	return map[string]httpapi.ConsoleHandler{
+		"overview":             httpapi.JSONHandler(c.overview),
+		"users":                httpapi.JSONHandler(c.users),
+		"user":                 httpapi.JSONHandler(c.user),
+		"user/sign-out":        httpapi.JSONHandler(c.signOut),
+		"user/suspend":         httpapi.JSONHandler(c.suspend),
+		"user/reinstate":       httpapi.JSONHandler(c.reinstate),
+		"user/age":             httpapi.JSONHandler(c.correctAge),
+		"user/dismiss-reports": httpapi.JSONHandler(c.dismissReports),
+		"ages":                 httpapi.JSONHandler(c.doubted),
+		"reports":              httpapi.JSONHandler(c.reports),
+		"reports/case":         httpapi.JSONHandler(c.report),
+		"reports/file":         httpapi.JSONHandler(c.reportedFile),
+		"reports/decide":       httpapi.JSONHandler(c.decide),
+		"conversations":        httpapi.JSONHandler(c.conversations),
+		"conversation":         httpapi.JSONHandler(c.conversation),
+		"live":                 httpapi.JSONHandler(c.live),
+		"webhooks":             httpapi.JSONHandler(c.webhooks),
+		"webhooks/again":       httpapi.JSONHandler(c.sendAgain),
+		"storage":              httpapi.JSONHandler(c.storage),
+		"backups":              httpapi.JSONHandler(c.backups),
 		"log":                  listOf("lines", c.Log.Lines),
 		"configuration":        listOf("settings", c.Settings),
 		"mailbox":              listOf("codes", c.Mailbox.Codes),
 	}
 }
 
-func listOf[T any](name string, all func() []T) httpapi.Question {
-	return httpapi.Asks(func(string, none) (map[string][]T, error) { return map[string][]T{name: all()}, nil })
+func listOf[T any](name string, all func() []T) httpapi.ConsoleHandler {
+	return httpapi.JSONHandler(func(string, none) (map[string][]T, error) { return map[string][]T{name: all()}, nil })
 }
 
 // An OverviewRequest is the body of POST /admin/overview.

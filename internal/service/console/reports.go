@@ -145,7 +145,7 @@ func (c *Console) reportedFile(operator string, req pieceRequest) (piece, error)
 	if !slices.Contains(conversation.Files(item.Content), req.Ref) {
 		return piece{}, entity.Errorf(entity.NotFound, "the report has no such file")
 	}
-	f, err := c.Depot.Find(entity.KeyCaller(t.number, actsAs, ""), &pb.FilePlace{Ref: req.Ref, ConversationId: req.Conversation}, files.Whole)
+	f, err := c.Depot.Find(entity.KeyCaller(t.number, actsAs, ""), &pb.FilePlace{Ref: req.Ref, ConversationId: req.Conversation}, files.Original)
 	if err != nil {
 		return piece{}, err
 	}

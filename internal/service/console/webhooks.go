@@ -18,7 +18,7 @@ func (c *Console) webhooks(operator string, req in) (w webhook, err error) {
 	if err == nil {
 		w.Status, w.Configured = c.Webhooks.Status(t.number)
 		var owed []entity.JournalEntry
-		owed, err = c.Host.PendingEvents(webhooks.Follower, t.number, false)
+		owed, err = c.Host.PendingEvents(webhooks.ConsumerName, t.number, false)
 		w.Waiting = len(owed)
 	}
 	return w, err
@@ -44,7 +44,7 @@ func (c *Console) sendAgain(operator string, req againRequest) (none, error) {
 	}
 	c.Webhooks.Resume(t.number)
 	event := entity.JournalEntry{Ref: entity.Conversation(t.number, req.ConversationID), Seq: req.Seq}
-	owed, err := c.Host.PendingEvents(webhooks.Follower, t.number, true)
+	owed, err := c.Host.PendingEvents(webhooks.ConsumerName, t.number, true)
 	if err == nil && named && !slices.Contains(owed, event) {
 		c.Webhooks.Handle(event, func(error) {}) // The list of attempts says how it went.
 	}

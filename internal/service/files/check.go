@@ -14,22 +14,22 @@ import (
 )
 
 const (
-	// youngFor is the age below which an object that no row names is not reported: its deletion is
+	// orphanGrace is the age below which an object that no row names is not reported: its deletion is
 	// probably on its way. Those from before the start are never young: a restore may have left them.
-	youngFor = time.Hour
+	orphanGrace = time.Hour
 	// maxExamples bounds the names of each kind in a report.
 	maxExamples = 100
-	// piles is the number of temporary files among which a check deals the names. One is in memory at a
+	// partitions is the number of temporary files among which a check deals the names. One is in memory at a
 	// time: 64, so that is about 2 MB for a million objects.
-	piles = 64
+	partitions = 64
 )
 
-// Names calls yield with each object that the rows name at one moment, until that fails. bytes is 0 if it
+// ObjectLister calls yield with each object that the rows name at one moment, until that fails. bytes is 0 if it
 // need not exist.
-type Names func(yield func(name string, bytes int64) error) error
+type ObjectLister func(yield func(name string, bytes int64) error) error
 
-// Checked is the result of a check.
-type Checked struct {
+// CheckResult is the result of a check.
+type CheckResult struct {
 	Objects int64 `json:"objects"` // in the store
 	Bytes   int64 `json:"bytes"`
 
@@ -62,8 +62,8 @@ const (
 	listedYoung = 'y'
 )
 
-// A sighting is all that a check knows of an object.
-type sighting struct {
+// A objectState is all that a check knows of an object.
+type objectState struct {
 	before, after int64 // its size by the rows; 0: they do not need it
 	size          int64 // in the store
 	named         bool  // afterwards
@@ -74,28 +74,28 @@ type sighting struct {
 // store. An object is named from before its upload until it is discarded, and never again. So one that is
 // needed both times must be in the list, and one in the list that is not named afterwards is never needed again.
 // An object that was put before settled is never young.
-func (d *Depot) Check(names Names, deleteUnnamed bool, settled time.Time) (done Checked, err error) {
-	var all dealer
+func (s *Service) Check(names ObjectLister, deleteUnnamed bool, settled time.Time) (done CheckResult, err error) {
+	var all partitioner
 	defer func() { err = errors.Join(err, all.close()) }()
-	if err := all.open(d.Dir); err != nil {
+	if err := all.open(s.Dir); err != nil {
 		return done, fmt.Errorf("create temporary files: %w", err)
 	}
 	named := func(witness byte) error {
-		return names(func(name string, bytes int64) error { return all.deal(d.crew.Working(), witness, name, bytes) })
+		return names(func(name string, bytes int64) error { return all.add(s.group.Context(), witness, name, bytes) })
 	}
 	if err := named(namedBefore); err != nil {
 		return done, err
 	}
-	if err := d.list(&all, settled); err != nil {
+	if err := s.list(&all, settled); err != nil {
 		return done, err
 	}
 	if err := named(namedAfter); err != nil {
 		return done, err
 	}
-	for i := range piles {
-		seen, err := all.take(i)
+	for i := range partitions {
+		seen, err := all.read(i)
 		if err == nil {
-			err = d.judge(seen, &done, deleteUnnamed)
+			err = s.classify(seen, &done, deleteUnnamed)
 		}
 		if err != nil {
 			return done, err
@@ -104,36 +104,36 @@ func (d *Depot) Check(names Names, deleteUnnamed bool, settled time.Time) (done 
 	return done, nil
 }
 
-func (d *Depot) list(all *dealer, settled time.Time) (failed error) {
-	err := d.Store.List(d.crew.Working(), func(name string, bytes int64, at time.Time) bool {
+func (s *Service) list(all *partitioner, settled time.Time) (failed error) {
+	err := s.Store.List(s.group.Context(), func(name string, bytes int64, at time.Time) bool {
 		witness := byte(listedYoung)
-		if at.Before(d.opened) || at.Before(settled) || time.Since(at) > youngFor {
+		if at.Before(s.opened) || at.Before(settled) || time.Since(at) > orphanGrace {
 			witness = listedOld
 		}
-		failed = all.deal(d.crew.Working(), witness, name, bytes)
+		failed = all.add(s.group.Context(), witness, name, bytes)
 		return failed == nil
 	})
 	return errors.Join(err, failed)
 }
 
-func (d *Depot) judge(seen map[string]sighting, done *Checked, deleteUnnamed bool) error {
-	for name, s := range seen {
-		if s.listed {
-			done.Objects, done.Bytes = done.Objects+1, done.Bytes+s.size
+func (s *Service) classify(seen map[string]objectState, done *CheckResult, deleteUnnamed bool) error {
+	for name, state := range seen {
+		if state.listed {
+			done.Objects, done.Bytes = done.Objects+1, done.Bytes+state.size
 		}
-		switch needed := s.before > 0 && s.after > 0; {
-		case needed && !s.listed:
-			done.Missing.add(name, s.after)
-		case needed && s.size != s.after:
-			if done.Truncated.add(name, s.after); d.clustered() {
-				_ = d.lose(name, loss{changed: true}) // So it is replaced, also if it is too long.
+		switch needed := state.before > 0 && state.after > 0; {
+		case needed && !state.listed:
+			done.Missing.add(name, state.after)
+		case needed && state.size != state.after:
+			if done.Truncated.add(name, state.after); s.clustered() {
+				_ = s.recordLoss(name, loss{corrupt: true}) // So it is replaced, also if it is too long.
 			}
-		case s.named || !s.listed || s.before > 0: // The last was discarded during the check.
-		case s.young:
+		case state.named || !state.listed || state.before > 0: // The last was discarded during the check.
+		case state.young:
 			done.Young++
 		default:
-			if done.Unnamed.add(name, s.size); deleteUnnamed {
-				if err := d.delete(name); err != nil {
+			if done.Unnamed.add(name, state.size); deleteUnnamed {
+				if err := s.delete(name); err != nil {
 					return err
 				}
 				done.Deleted++
@@ -143,14 +143,14 @@ func (d *Depot) judge(seen map[string]sighting, done *Checked, deleteUnnamed boo
 	return nil
 }
 
-// A dealer deals sightings into piles on the disk, so that all of one object are in the same.
-type dealer struct {
+// A partitioner deals sightings into piles on the disk, so that all of one object are in the same.
+type partitioner struct {
 	files   []*os.File
 	writers []*bufio.Writer
 }
 
-func (p *dealer) open(dir string) error {
-	for range piles {
+func (p *partitioner) open(dir string) error {
+	for range partitions {
 		f, err := os.CreateTemp(dir, "check-")
 		if err != nil {
 			return err
@@ -163,39 +163,39 @@ func (p *dealer) open(dir string) error {
 	return nil
 }
 
-func (p *dealer) deal(ctx context.Context, witness byte, name string, bytes int64) error {
+func (p *partitioner) add(ctx context.Context, witness byte, name string, bytes int64) error {
 	if ctx.Err() != nil {
 		return errStopping
 	}
-	_, err := fmt.Fprintf(p.writers[crc32.ChecksumIEEE([]byte(name))%piles], "%c%d %s\n", witness, bytes, name)
+	_, err := fmt.Fprintf(p.writers[crc32.ChecksumIEEE([]byte(name))%partitions], "%c%d %s\n", witness, bytes, name)
 	return err
 }
 
-// take reads a pile.
-func (p *dealer) take(pile int) (map[string]sighting, error) {
+// read reads a pile.
+func (p *partitioner) read(pile int) (map[string]objectState, error) {
 	err := p.writers[pile].Flush()
 	if err == nil {
 		_, err = p.files[pile].Seek(0, io.SeekStart)
 	}
-	seen, lines := map[string]sighting{}, bufio.NewScanner(p.files[pile])
+	seen, lines := map[string]objectState{}, bufio.NewScanner(p.files[pile])
 	for err == nil && lines.Scan() {
 		line := lines.Text()
 		number, name, _ := strings.Cut(line[1:], " ")
-		s, bytes := seen[name], int64(0)
+		state, bytes := seen[name], int64(0)
 		switch bytes, err = strconv.ParseInt(number, 10, 64); line[0] {
 		case namedBefore:
-			s.before = max(s.before, bytes)
+			state.before = max(state.before, bytes)
 		case namedAfter:
-			s.after, s.named = max(s.after, bytes), true
+			state.after, state.named = max(state.after, bytes), true
 		default:
-			s.size, s.listed, s.young = bytes, true, line[0] == listedYoung
+			state.size, state.listed, state.young = bytes, true, line[0] == listedYoung
 		}
-		seen[name] = s
+		seen[name] = state
 	}
 	return seen, errors.Join(err, lines.Err())
 }
 
-func (p *dealer) close() (err error) {
+func (p *partitioner) close() (err error) {
 	for _, f := range p.files {
 		err = errors.Join(err, f.Close())
 	}

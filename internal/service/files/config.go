@@ -28,18 +28,18 @@ type Config struct {
 func DefaultConfig() Config { return Config{MaxTransfers: 512, MemoryBytes: media.DefaultMemoryBytes} }
 
 const (
-	mostTransfers = 100_000
-	// LeastMemoryBytes is enough for a picture of two million pixels.
-	LeastMemoryBytes = 32 << 20
+	maxTransfersLimit = 100_000
+	// MinMemoryBytes is enough for a picture of two million pixels.
+	MinMemoryBytes = 32 << 20
 )
 
 // Validate reports what is wrong with c, apart from S3. The error begins with a key.
 func (c Config) Validate() error {
-	if c.MaxTransfers < 1 || c.MaxTransfers > mostTransfers {
-		return fmt.Errorf("max_transfers is %d; it must be from 1 to %d", c.MaxTransfers, mostTransfers)
+	if c.MaxTransfers < 1 || c.MaxTransfers > maxTransfersLimit {
+		return fmt.Errorf("max_transfers is %d; it must be from 1 to %d", c.MaxTransfers, maxTransfersLimit)
 	}
-	if c.MemoryBytes < LeastMemoryBytes {
-		return fmt.Errorf("memory_bytes is %d; it must be at least %d", c.MemoryBytes, LeastMemoryBytes)
+	if c.MemoryBytes < MinMemoryBytes {
+		return fmt.Errorf("memory_bytes is %d; it must be at least %d", c.MemoryBytes, MinMemoryBytes)
 	}
 	return nil
 }
@@ -54,14 +54,14 @@ type Scanner struct {
 }
 
 // webhook trusts the address, because only the operator can set it, and a scanner is usually next door.
-func (s Scanner) webhook() outbound.Webhook {
-	return outbound.Webhook{URL: s.URL, Secret: s.Secret, InsecureHTTP: true, InsecurePrivateAddresses: true}
+func (sc Scanner) webhook() outbound.Webhook {
+	return outbound.Webhook{URL: sc.URL, Secret: sc.Secret, InsecureHTTP: true, InsecurePrivateAddresses: true}
 }
 
 // Validate reports everything that is wrong with s. Each line begins with a key.
-func (s Scanner) Validate() error {
-	if s == (Scanner{}) {
+func (sc Scanner) Validate() error {
+	if sc == (Scanner{}) {
 		return nil
 	}
-	return s.webhook().Validate()
+	return sc.webhook().Validate()
 }

@@ -12,9 +12,9 @@ import (
 	"kith/storage/objects"
 )
 
-// askEvery is how often a download asks whether it may go on. Half a second, so that whoever is removed
+// recheckInterval is how often a download asks whether it may go on. Half a second, so that whoever is removed
 // gets nothing a second later.
-const askEvery = 500 * time.Millisecond
+const recheckInterval = 500 * time.Millisecond
 
 // ErrLost says that the store works, and does not have all bytes of a file.
 var ErrLost = entity.Errorf(entity.Damaged, "the server has lost this file; ask for it to be sent again")
@@ -24,9 +24,9 @@ type Size uint8
 
 // If a picture is too small to have a thumbnail, the next larger size takes its place.
 const (
-	Whole  Size = iota
-	Medium      // fits into 1280 pixels
-	Small       // fits into 320 pixels
+	Original Size = iota
+	Medium        // fits into 1280 pixels
+	Small         // fits into 320 pixels
 )
 
 // A File is one that somebody may fetch.
@@ -38,7 +38,7 @@ type File struct {
 	// ByLink says that it goes to whoever has a link. Their transfers must not take the places of its maker.
 	ByLink bool
 
-	depot    *Depot
+	service  *Service
 	who      entity.Caller
 	place    *pb.FilePlace
 	object   string
@@ -47,8 +47,8 @@ type File struct {
 }
 
 // Find returns a file, or why the caller cannot fetch it.
-func (d *Depot) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File, error) {
-	f := &File{depot: d, who: who, place: place}
+func (s *Service) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File, error) {
+	f := &File{service: s, who: who, place: place}
 	found, err := f.locate()
 	if err != nil {
 		return nil, err
@@ -58,11 +58,11 @@ func (d *Depot) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File, 
 	switch {
 	case size == Small && facts.SmallBytes > 0:
 		f.Mime, f.Bytes, f.offset = facts.ThumbnailMime, int64(facts.SmallBytes), int64(facts.Bytes+facts.MediumBytes)
-	case size != Whole && facts.MediumBytes > 0:
+	case size != Original && facts.MediumBytes > 0:
 		f.Mime, f.Bytes, f.offset = facts.ThumbnailMime, int64(facts.MediumBytes), int64(facts.Bytes)
 		size = Medium
 	default:
-		size = Whole
+		size = Original
 	}
 	if int(size) < len(facts.Checksums) {
 		f.checksum = facts.Checksums[size : size+1]
@@ -73,10 +73,10 @@ func (d *Depot) Find(who entity.Caller, place *pb.FilePlace, size Size) (*File, 
 func (f *File) name() string { return Name(f.who.Tenant, f.object) }
 
 func (f *File) locate() (*pb.LocateFileResponse, error) {
-	if f.depot.crew.Working().Err() != nil {
+	if f.service.group.Context().Err() != nil {
 		return nil, errStopping
 	}
-	return call[*pb.LocateFileResponse](f.depot, f.who, &pb.LocateFileRequest{File: f.place})
+	return call[*pb.LocateFileResponse](f.service, f.who, &pb.LocateFileRequest{File: f.place})
 }
 
 // Open returns a range of the file. allowed is called whenever the right to the file is checked again.
@@ -95,31 +95,31 @@ func (f *File) Open(from, bytes int64, allowed func() error) (*Download, error) 
 
 func (f *File) begin() (end func(), err error) {
 	if f.ByLink {
-		return f.depot.transfers.beginLinked(f.who, f.name())
+		return f.service.transfers.beginLinked(f.who, f.name())
 	}
-	_, end, err = f.depot.transfers.begin(f.who)
+	_, end, err = f.service.transfers.begin(f.who)
 	return end, err
 }
 
 func (f *File) open(from, bytes int64) (io.ReadCloser, error) {
-	d := f.depot
+	s := f.service
 	for {
-		if bytes < f.Bytes && d.Changed(f.name()) { // A range has no checksum, and would complete a download that was broken off.
-			return nil, d.metrics.problem(objectLost, ErrLost)
+		if bytes < f.Bytes && s.IsCorrupt(f.name()) { // A range has no checksum, and would complete a download that was broken off.
+			return nil, s.metrics.problem(objectLost, ErrLost)
 		}
-		body, err := d.Store.Open(d.crew.Working(), f.name(), f.offset+from, bytes)
+		body, err := s.Store.Open(s.group.Context(), f.name(), f.offset+from, bytes)
 		if err == nil && bytes == f.Bytes {
-			d.mended(f.name(), loss{})
+			s.markRepaired(f.name(), loss{})
 		}
 		if !errors.Is(err, objects.ErrNotFound) && !errors.Is(err, objects.ErrDamaged) {
-			return body, d.stored(err)
+			return body, s.recordStoreResult(err)
 		}
 		found, refused := f.locate()
 		switch {
 		case refused != nil:
 			return nil, refused
 		case found.Object == f.object:
-			return nil, d.lose(f.name(), loss{})
+			return nil, s.recordLoss(f.name(), loss{})
 		}
 		f.object = found.Object // An equal one has just taken its place.
 	}
@@ -137,11 +137,11 @@ type Download struct {
 }
 
 // Context returns a context that ends when the server stops.
-func (r *Download) Context() context.Context { return r.file.depot.crew.Working() }
+func (r *Download) Context() context.Context { return r.file.service.group.Context() }
 
 // Read implements io.Reader. Of a whole file that the disk has changed, it keeps back the end.
 func (r *Download) Read(b []byte) (int, error) {
-	if time.Since(r.asked) >= askEvery {
+	if time.Since(r.asked) >= recheckInterval {
 		r.asked = time.Now()
 		_, err := r.file.locate()
 		if err = errors.Join(err, r.allowed()); err != nil {
@@ -151,13 +151,13 @@ func (r *Download) Read(b []byte) (int, error) {
 	n, err := r.body.Read(b)
 	r.read, r.checksum = r.read+int64(n), crc32.Update(r.checksum, castagnoli, b[:n])
 	if f := r.file; n > 0 && r.read == f.Bytes && len(f.checksum) > 0 {
-		changed := loss{changed: true, offset: f.offset}
+		changed := loss{corrupt: true, offset: f.offset}
 		if r.checksum != f.checksum[0] {
-			return 0, f.depot.lose(f.name(), changed)
+			return 0, f.service.recordLoss(f.name(), changed)
 		}
-		f.depot.mended(f.name(), changed)
+		f.service.markRepaired(f.name(), changed)
 	}
-	r.file.depot.metrics.sent.Add(float64(n))
+	r.file.service.metrics.sent.Add(float64(n))
 	return n, err
 }
 

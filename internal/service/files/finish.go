@@ -14,34 +14,34 @@ import (
 	"kith/internal/media"
 )
 
-// cleaned ends the name of a picture without its metadata, beside its upload.
-const cleaned = ".clean"
+// cleanSuffix ends the name of a picture without its metadata, beside its upload.
+const cleanSuffix = ".clean"
 
 // finish makes a file of an upload that has all its bytes.
 func (u *upload) finish() error {
-	path := u.partial(u.name)
-	defer remove(path + cleaned) //nolint:errcheck // It goes with the object at the latest.
+	path := u.uploadPath(u.name)
+	defer remove(path + cleanSuffix) //nolint:errcheck // It goes with the object at the latest.
 	facts, object, err := u.clean()
 	if err != nil {
 		return err
 	}
 	sum, err := measure(object, facts)
 	if err != nil {
-		return u.stored(err)
+		return u.recordStoreResult(err)
 	}
-	if err := u.requireTurn(); err != nil {
+	if err := u.requireOwnership(); err != nil {
 		return err
 	}
-	switch _, err := call[*pb.FileProgressResponse](u.Depot, u.who, &pb.FileProgressRequest{Ref: u.ref, Received: u.durable, Hash: sum}); {
+	switch _, err := call[*pb.FileProgressResponse](u.Service, u.who, &pb.FileProgressRequest{Ref: u.ref, Received: u.durable, Hash: sum}); {
 	case err != nil && entity.Public(err).Code == entity.Invalid:
 		return u.refuse(wrongChecksum, err)
 	case err != nil:
 		return err
 	}
-	if err := u.stored(u.Store.Put(u.crew.Working(), u.name, object)); err != nil {
+	if err := u.recordStoreResult(u.Store.Put(u.group.Context(), u.name, object)); err != nil {
 		return err
 	}
-	switch _, err := call[*pb.FinishFileResponse](u.Depot, u.who, &pb.FinishFileRequest{Ref: u.ref, Facts: facts, Hash: sum}); {
+	switch _, err := call[*pb.FinishFileResponse](u.Service, u.who, &pb.FinishFileRequest{Ref: u.ref, Facts: facts, Hash: sum}); {
 	case err != nil && entity.Public(err).Code == entity.TooLarge:
 		return u.refuse(overLimit, err)
 	case err != nil:
@@ -49,7 +49,7 @@ func (u *upload) finish() error {
 	}
 	u.durable = u.row.Length
 	u.metrics.uploads.Inc()
-	_ = errors.Join(remove(path+vouched), remove(path)) // They go at the next start at the latest.
+	_ = errors.Join(remove(path+confirmedSuffix), remove(path)) // They go at the next start at the latest.
 	return nil
 }
 
@@ -62,9 +62,9 @@ func (u *upload) clean() (facts *pb.FileFacts, path string, err error) {
 	kind, mime := media.Sniff(u.file, int64(u.row.Length))
 	switch claimed, _, _ := strings.Cut(u.row.ClaimedMime, "/"); {
 	case claimed == "image" && kind != media.Picture:
-		return nil, "", u.refuse(falseType, errNoPicture)
+		return nil, "", u.refuse(falseType, errInvalidImage)
 	case (claimed == "audio" || claimed == "video") && kind != media.Sound && kind != media.Film:
-		return nil, "", u.refuse(falseType, errNoFilm)
+		return nil, "", u.refuse(falseType, errInvalidVideo)
 	case kind == media.Document:
 		return facts, u.file.Name(), nil
 	}
@@ -74,52 +74,52 @@ func (u *upload) clean() (facts *pb.FileFacts, path string, err error) {
 	case err == nil, errors.Is(err, ErrDiskFull):
 		return facts, path, err
 	case errors.Is(err, media.ErrNotPicture):
-		err = u.refuse(falseType, errNoPicture)
+		err = u.refuse(falseType, errInvalidImage)
 	case errors.Is(err, media.ErrNotFilm):
-		err = u.refuse(falseType, errNoFilm)
+		err = u.refuse(falseType, errInvalidVideo)
 	case errors.Is(err, media.ErrTooManyPixels):
 		err = u.refuse(tooManyPixels, entity.Errorf(entity.TooLarge, "this picture has too many pixels; make it smaller, or send it as a document"))
 	case errors.Is(err, media.ErrBusy):
-		err = u.metrics.problem(crowded, entity.Errorf(entity.Overloaded, "too many files are being prepared; try again"))
+		err = u.metrics.problem(overloaded, entity.Errorf(entity.Overloaded, "too many files are being prepared; try again"))
 	default:
-		err = u.stored(err)
+		err = u.recordStoreResult(err)
 	}
 	return nil, "", err
 }
 
 var (
-	errNoPicture = entity.Errorf(entity.Invalid, "this is not a whole picture in JPEG, PNG, GIF or WebP; send it as a document")
-	errNoFilm    = entity.Errorf(entity.Invalid, "this is not a whole sound or film in a format that browsers play; send it as a document")
+	errInvalidImage = entity.Errorf(entity.Invalid, "this is not a whole picture in JPEG, PNG, GIF or WebP; send it as a document")
+	errInvalidVideo = entity.Errorf(entity.Invalid, "this is not a whole sound or film in a format that browsers play; send it as a document")
 )
 
 func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileFacts) (path string, err error) {
-	end, err := u.owner.turn(u.crew.Working())
+	end, err := u.owner.acquireCleaner(u.group.Context())
 	if err != nil {
 		return "", err
 	}
 	defer end()
-	if !u.transfers.holdUp(u.who, 0) {
+	if !u.transfers.chargeDelay(u.who, 0) {
 		return "", media.ErrBusy
 	}
 	switch kind {
 	case media.Picture:
-		facts.Kind, path = pb.FileFacts_PICTURE, u.file.Name()+cleaned
-		return path, u.cleanPicture(path, facts)
+		facts.Kind, path = pb.FileFacts_PICTURE, u.file.Name()+cleanSuffix
+		return path, u.cleanImage(path, facts)
 	case media.Sound:
 		facts.Kind = pb.FileFacts_SOUND
 	default:
 		facts.Kind = pb.FileFacts_FILM
 	}
-	worked, err := u.cleaner.Film(u.crew.Working(), u.file)
-	u.transfers.holdUp(u.who, worked)
+	worked, err := u.cleaner.Film(u.group.Context(), u.file)
+	u.transfers.chargeDelay(u.who, worked)
 	return u.file.Name(), err
 }
 
-func (u *upload) cleanPicture(path string, facts *pb.FileFacts) error {
+func (u *upload) cleanImage(path string, facts *pb.FileFacts) error {
 	if err := remove(path); err != nil { // It may be a link to the object of an earlier try.
 		return err
 	}
-	if err := u.requireRoom(u.row.Length); err != nil {
+	if err := u.requireDiskSpace(u.row.Length); err != nil {
 		return err
 	}
 	out, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
@@ -127,8 +127,8 @@ func (u *upload) cleanPicture(path string, facts *pb.FileFacts) error {
 		return err
 	}
 	w := bufio.NewWriterSize(out, bufferBytes)
-	p, err := u.cleaner.Picture(u.crew.Working(), w, u.file, int64(u.row.Length))
-	u.transfers.holdUp(u.who, p.HeldUp)
+	p, err := u.cleaner.Picture(u.group.Context(), w, u.file, int64(u.row.Length))
+	u.transfers.chargeDelay(u.who, p.HeldUp)
 	facts.Width, facts.Height, facts.Blur, facts.ThumbnailMime = uint32(p.Width), uint32(p.Height), p.Blur, p.ThumbnailType
 	facts.Bytes, facts.MediumBytes, facts.SmallBytes = uint64(p.Bytes), uint64(p.MediumBytes), uint64(p.SmallBytes)
 	return errors.Join(err, w.Flush(), out.Close())
@@ -136,7 +136,7 @@ func (u *upload) cleanPicture(path string, facts *pb.FileFacts) error {
 
 // refuse deletes an upload that can never be completed.
 func (u *upload) refuse(p problem, why error) error {
-	if _, err := call[*pb.DeleteFileResponse](u.Depot, u.who, &pb.DeleteFileRequest{Ref: u.ref}); err != nil {
+	if _, err := call[*pb.DeleteFileResponse](u.Service, u.who, &pb.DeleteFileRequest{Ref: u.ref}); err != nil {
 		return err
 	}
 	u.deleted = true

@@ -24,11 +24,11 @@ var (
 const (
 	// bufferBytes is the memory of one transfer.
 	bufferBytes = 64 << 10
-	// transfersEach bounds the transfers of one person. 32: behind a proxy a browser asks for a whole
+	// maxUserTransfers bounds the transfers of one person. 32: behind a proxy a browser asks for a whole
 	// screen of thumbnails at once.
-	transfersEach = 32
-	// transfersEachBusy applies while half of all places are taken, so that a few people cannot take the rest.
-	transfersEachBusy = 2
+	maxUserTransfers = 32
+	// maxUserTransfersBusy applies while half of all places are taken, so that a few people cannot take the rest.
+	maxUserTransfersBusy = 2
 	// visitorsPart says that all who have no account share a quarter of the places. So they never make it busy for the others.
 	visitorsPart = 4
 	// turnWait is how long a file waits until other files of its owner are clean.
@@ -38,35 +38,35 @@ const (
 )
 
 // Descriptors returns how many files a Depot has open at most: each transfer its upload, and what is made of it.
-func Descriptors(transfers int) int { return 2*transfers + 3*maxChores + piles }
+func Descriptors(transfers int) int { return 2*transfers + 3*maxDeletions + partitions }
 
 var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
 
 // transfers counts the uploads and downloads in progress.
 type transfers struct {
-	most    int
+	limit   int
 	metrics *metrics
-	holdUps ratelimit.Buckets[ratelimit.User]
+	delays  ratelimit.Buckets[ratelimit.User]
 
 	mu       sync.Mutex // guards the fields below
 	all      int
 	visitors int // of all
-	of       map[ratelimit.User]*sharer
+	of       map[ratelimit.User]*userTransfers
 }
 
-// A sharer is somebody who has transfers.
-type sharer struct {
+// A userTransfers is somebody who has transfers.
+type userTransfers struct {
 	transfers int
 	linked    map[string]int // those that go to whoever has a link, by file
 	// cleaning is full while one of their files is cleaned or waits for the cleaner. So people take turns there.
 	cleaning chan struct{}
 }
 
-// turn waits until no other file of the sharer is being cleaned. The turn lasts until end is called.
-func (s *sharer) turn(ctx context.Context) (end func(), err error) {
+// acquireCleaner waits until no other file of the sharer is being cleaned. The turn lasts until end is called.
+func (ut *userTransfers) acquireCleaner(ctx context.Context) (end func(), err error) {
 	select {
-	case s.cleaning <- struct{}{}:
-		return func() { <-s.cleaning }, nil
+	case ut.cleaning <- struct{}{}:
+		return func() { <-ut.cleaning }, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	case <-time.After(turnWait):
@@ -74,44 +74,44 @@ func (s *sharer) turn(ctx context.Context) (end func(), err error) {
 	}
 }
 
-// holdUpUnit is what a token of holdUpRate stands for. Less is not counted.
-const holdUpUnit = 10 * time.Millisecond
+// delayUnit is what a token of delayRate stands for. Less is not counted.
+const delayUnit = 10 * time.Millisecond
 
-// holdUpRate is for how long one person's pictures and films may hold up those of others: six seconds, and then a twentieth of the time.
-var holdUpRate = ratelimit.Rate{Each: 20 * holdUpUnit, Burst: int(6 * time.Second / holdUpUnit)}
+// delayRate is for how long one person's pictures and films may hold up those of others: six seconds, and then a twentieth of the time.
+var delayRate = ratelimit.Rate{Each: 20 * delayUnit, Burst: int(6 * time.Second / delayUnit)}
 
-// holdUp counts such time, and reports whether the person has any left.
-func (t *transfers) holdUp(who entity.Caller, spent time.Duration) bool {
-	return t.holdUps.Owe(ratelimit.User{Tenant: who.Tenant, Number: who.Number}, holdUpRate, int(spent/holdUpUnit), time.Now()) == 0
+// chargeDelay counts such time, and reports whether the person has any left.
+func (t *transfers) chargeDelay(who entity.Caller, spent time.Duration) bool {
+	return t.delays.Charge(ratelimit.User{Tenant: who.Tenant, Number: who.Number}, delayRate, int(spent/delayUnit), time.Now()) == 0
 }
 
 // begin takes a place until end is called.
-func (t *transfers) begin(who entity.Caller) (s *sharer, end func(), err error) {
+func (t *transfers) begin(who entity.Caller) (ut *userTransfers, end func(), err error) {
 	user := ratelimit.User{Tenant: who.Tenant, Number: who.Number}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if s = t.of[user]; s == nil {
-		s = &sharer{linked: map[string]int{}, cleaning: make(chan struct{}, 1)}
+	if ut = t.of[user]; ut == nil {
+		ut = &userTransfers{linked: map[string]int{}, cleaning: make(chan struct{}, 1)}
 	}
-	taken, most, visitor := t.all, t.most, 0
+	taken, most, visitor := t.all, t.limit, 0
 	if who.IsAnonymous() {
-		taken, most, visitor = t.visitors, max(1, t.most/visitorsPart), 1
+		taken, most, visitor = t.visitors, max(1, t.limit/visitorsPart), 1
 	}
 	switch {
-	case t.all >= t.most || taken >= most:
-		return nil, nil, t.metrics.problem(crowded, entity.Errorf(entity.Overloaded, "too many files are being sent and fetched; try again"))
-	case s.transfers >= transfersEach || s.transfers >= transfersEachBusy && taken >= most/2:
-		return nil, nil, t.metrics.problem(crowded, entity.Errorf(entity.Exhausted, "you are sending and fetching too many files at once"))
+	case t.all >= t.limit || taken >= most:
+		return nil, nil, t.metrics.problem(overloaded, entity.Errorf(entity.Overloaded, "too many files are being sent and fetched; try again"))
+	case ut.transfers >= maxUserTransfers || ut.transfers >= maxUserTransfersBusy && taken >= most/2:
+		return nil, nil, t.metrics.problem(overloaded, entity.Errorf(entity.Exhausted, "you are sending and fetching too many files at once"))
 	}
 	t.all, t.visitors = t.all+1, t.visitors+visitor
-	s.transfers++
-	t.of[user] = s
+	ut.transfers++
+	t.of[user] = ut
 	t.metrics.transfers.Inc()
-	return s, sync.OnceFunc(func() {
+	return ut, sync.OnceFunc(func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.all, t.visitors = t.all-1, t.visitors-visitor
-		if s.transfers--; s.transfers == 0 {
+		if ut.transfers--; ut.transfers == 0 {
 			delete(t.of, user)
 		}
 		t.metrics.transfers.Dec()
@@ -121,22 +121,22 @@ func (t *transfers) begin(who entity.Caller) (s *sharer, end func(), err error) 
 // beginLinked is begin for whoever has a link to a file. They take no place of its maker, and half of those of all the maker's links.
 func (t *transfers) beginLinked(maker entity.Caller, file string) (end func(), err error) {
 	maker.Number = ratelimit.LinksOf(maker).Number
-	s, ended, err := t.begin(maker)
+	ut, ended, err := t.begin(maker)
 	if err != nil {
 		return nil, err
 	}
 	count := func(more int) int {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if s.linked[file] += more; s.linked[file] == 0 {
-			delete(s.linked, file)
+		if ut.linked[file] += more; ut.linked[file] == 0 {
+			delete(ut.linked, file)
 		}
-		return s.linked[file]
+		return ut.linked[file]
 	}
 	end = sync.OnceFunc(func() { count(-1); ended() })
-	if count(1) > transfersEach/2 {
+	if count(1) > maxUserTransfers/2 {
 		end()
-		return nil, t.metrics.problem(crowded, entity.Errorf(entity.Exhausted, "too many are fetching this file at once"))
+		return nil, t.metrics.problem(overloaded, entity.Errorf(entity.Exhausted, "too many are fetching this file at once"))
 	}
 	return end, nil
 }
@@ -191,30 +191,30 @@ func (l *locks) claim(name string, mine *lock) *lock {
 	return nil
 }
 
-// requireRoom returns an error if so many more bytes would leave too little of the disk to messages.
-func (d *Depot) requireRoom(bytes uint64) error {
-	if err := d.room(bytes); err != nil {
-		return d.stored(err)
+// requireDiskSpace returns an error if so many more bytes would leave too little of the disk to messages.
+func (s *Service) requireDiskSpace(bytes uint64) error {
+	if err := s.checkDiskSpace(bytes); err != nil {
+		return s.recordStoreResult(err)
 	}
 	return nil
 }
 
-// RoomWarning returns an error while the disk has no room for a large photo.
-func (d *Depot) RoomWarning() error {
+// DiskSpaceWarning returns an error while the disk has no room for a large photo.
+func (s *Service) DiskSpaceWarning() error {
 	const photoBytes = 16 << 20
-	if err := d.room(photoBytes); err != nil {
+	if err := s.checkDiskSpace(photoBytes); err != nil {
 		return fmt.Errorf("uploads are refused, because of the disk for files: %w", err)
 	}
 	return nil
 }
 
-// room is requireRoom, but counts nothing.
-func (d *Depot) room(bytes uint64) error {
+// checkDiskSpace is requireDiskSpace, but counts nothing.
+func (s *Service) checkDiskSpace(bytes uint64) error {
 	var disk syscall.Statfs_t
-	if err := syscall.Statfs(d.Dir, &disk); err != nil {
+	if err := syscall.Statfs(s.Dir, &disk); err != nil {
 		return err
 	}
-	if free := disk.Bavail * uint64(disk.Bsize); free < d.KeepFree || free-d.KeepFree < bytes {
+	if free := disk.Bavail * uint64(disk.Bsize); free < s.KeepFree || free-s.KeepFree < bytes {
 		return syscall.ENOSPC
 	}
 	return nil

@@ -16,24 +16,24 @@ import (
 	"kith/internal/media"
 )
 
-func newDepot(t *testing.T, transfers int) *Depot {
-	d, err := New(Deps{Dir: t.TempDir(), MaxTransfers: transfers, Metrics: prometheus.NewRegistry()})
+func newService(t *testing.T, transfers int) *Service {
+	s, err := New(Deps{Dir: t.TempDir(), MaxTransfers: transfers, Metrics: prometheus.NewRegistry()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(d.Stop)
-	return d
+	t.Cleanup(s.Stop)
+	return s
 }
 
 // The cleaner has one queue, so nobody may have more than one file in it.
 func TestPeopleTakeTurnsAtTheCleaner(t *testing.T) {
-	d := newDepot(t, 100)
+	s := newService(t, 100)
 	turn := func(ctx context.Context, user uint64) (func(), error) {
-		s, _, err := d.transfers.begin(entity.Caller{User: "somebody", Number: user})
+		ut, _, err := s.transfers.begin(entity.Caller{User: "somebody", Number: user})
 		if err != nil {
 			t.Fatal(err)
 		}
-		return s.turn(ctx)
+		return ut.acquireCleaner(ctx)
 	}
 	end, _ := turn(t.Context(), 1)
 	over, cancel := context.WithCancel(t.Context())
@@ -53,65 +53,65 @@ func TestPeopleTakeTurnsAtTheCleaner(t *testing.T) {
 }
 
 func TestAFewPeopleCannotTakeAllTransfers(t *testing.T) {
-	d := newDepot(t, 64)
+	s := newService(t, 64)
 	for user := range uint64(8) {
 		for range 100 {
-			_, _, _ = d.transfers.begin(entity.Caller{User: "somebody", Number: user}) // Most are refused.
+			_, _, _ = s.transfers.begin(entity.Caller{User: "somebody", Number: user}) // Most are refused.
 		}
 	}
-	if _, _, err := d.transfers.begin(entity.Caller{User: "somebody", Number: 9}); err != nil {
+	if _, _, err := s.transfers.begin(entity.Caller{User: "somebody", Number: 9}); err != nil {
 		t.Errorf("somebody else gets %v", err)
 	}
 }
 
 // Addresses cost nothing, so the share of each does not protect anybody.
 func TestVisitorsWithoutAnAccountCannotCrowdOutPeople(t *testing.T) {
-	d := newDepot(t, 512)
+	s := newService(t, 512)
 	var ends []func()
 	for address := range uint64(300) {
 		for range 40 {
-			if _, end, err := d.transfers.begin(entity.Caller{Number: 100 + address}); err == nil {
+			if _, end, err := s.transfers.begin(entity.Caller{Number: 100 + address}); err == nil {
 				ends = append(ends, end)
 			}
 		}
 	}
-	for i := range transfersEach {
-		if _, _, err := d.transfers.begin(entity.Caller{User: "ann", Number: 1}); err != nil {
+	for i := range maxUserTransfers {
+		if _, _, err := s.transfers.begin(entity.Caller{User: "ann", Number: 1}); err != nil {
 			t.Fatalf("transfer %d of a person gets %v", i+1, err)
 		}
 	}
 	ends[0]()
-	if _, _, err := d.transfers.begin(entity.Caller{Number: 99}); err != nil {
+	if _, _, err := s.transfers.begin(entity.Caller{Number: 99}); err != nil {
 		t.Errorf("a visitor gets %v after another one has ended", err)
 	}
 }
 
-func uploadOf(t *testing.T, d *Depot, user uint64) *upload {
-	u := &upload{Depot: d, who: entity.Caller{User: "somebody", Number: user}}
+func uploadOf(t *testing.T, s *Service, user uint64) *upload {
+	u := &upload{Service: s, who: entity.Caller{User: "somebody", Number: user}}
 	var err error
-	if u.owner, _, err = d.transfers.begin(u.who); err != nil {
+	if u.owner, _, err = s.transfers.begin(u.who); err != nil {
 		t.Fatal(err)
 	}
 	return u
 }
 
 func TestWhoHasHeldUpOthersWaitsWithTheirNextFile(t *testing.T) {
-	u := uploadOf(t, newDepot(t, 100), 1)
+	u := uploadOf(t, newService(t, 100), 1)
 	for range 70 { // Short times add up.
-		u.transfers.holdUp(u.who, 100*time.Millisecond)
+		u.transfers.chargeDelay(u.who, 100*time.Millisecond)
 	}
 	for _, kind := range []media.Kind{media.Picture, media.Film, media.Sound} {
 		if _, err := u.cleanInTurn(kind, nil); !errors.Is(err, media.ErrBusy) {
 			t.Errorf("they get %v for a file of kind %v, want to try again", err, kind)
 		}
 	}
-	if !u.transfers.holdUp(entity.Caller{Number: 2}, 0) {
+	if !u.transfers.chargeDelay(entity.Caller{Number: 2}, 0) {
 		t.Error("somebody else waits, too")
 	}
 }
 
 func TestTheTimeOfFilmsCountsAgainstTheirOwner(t *testing.T) {
-	u := uploadOf(t, newDepot(t, 100), 1)
+	u := uploadOf(t, newService(t, 100), 1)
 	path := filepath.Join(t.TempDir(), "film")
 	film := "\x00\x00\x00\x10ftypisom\x00\x00\x00\x00" + strings.Repeat("\x00\x00\x00\x08free", 1<<20)
 	err := os.WriteFile(path, []byte(film), 0o600)
@@ -122,7 +122,7 @@ func TestTheTimeOfFilmsCountsAgainstTheirOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer u.file.Close()
-	u.transfers.holdUp(u.who, 5900*time.Millisecond)
+	u.transfers.chargeDelay(u.who, 5900*time.Millisecond)
 	for range 100 {
 		if _, err := u.cleanInTurn(media.Film, &pb.FileFacts{}); errors.Is(err, media.ErrBusy) {
 			return

@@ -16,7 +16,7 @@ const (
 	tooManyPixels problem = "too_many_pixels"
 	wrongChecksum problem = "wrong_checksum"
 	stalled       problem = "stalled"
-	crowded       problem = "crowded"
+	overloaded    problem = "crowded"
 	diskFull      problem = "disk_full"
 	storeDown     problem = "store_down"
 	objectLost    problem = "object_lost"
@@ -46,7 +46,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		}, []string{"problem"}),
 	}
 	for _, p := range []problem{
-		overLimit, unsafeName, falseType, tooManyPixels, wrongChecksum, stalled, crowded, diskFull, storeDown, objectLost, scannerDown, scanRefused,
+		overLimit, unsafeName, falseType, tooManyPixels, wrongChecksum, stalled, overloaded, diskFull, storeDown, objectLost, scannerDown, scanRefused,
 	} {
 		m.problems.WithLabelValues(string(p)) // So that alerts see the first one.
 	}

@@ -26,35 +26,35 @@ type Peers interface {
 	DeleteCopies(ctx context.Context, name string)
 }
 
-// vouched ends the name of a file beside an upload, which says how many of its bytes this node has seen counted in the row.
+// confirmedSuffix ends the name of a file beside an upload, which says how many of its bytes this node has seen counted in the row.
 // The size of the upload does not say that: it may end with a piece that was refused or broke off here, while the row counts
 // the one that the client has then sent to another node. To cut such a piece off would not survive a crash.
-const vouched = ".vouched"
+const confirmedSuffix = ".vouched"
 
-func (d *Depot) clustered() bool { return d.Peers != nil && d.Peers.Clustered() }
+func (s *Service) clustered() bool { return s.Peers != nil && s.Peers.Clustered() }
 
 // has reports whether this node has the first bytes of an upload, of which its row counts at least so many.
-func (d *Depot) has(name string, length uint64) bool {
-	if info, err := os.Stat(d.partial(name)); err != nil || uint64(info.Size()) < length {
+func (s *Service) has(name string, length uint64) bool {
+	if info, err := os.Stat(s.uploadPath(name)); err != nil || uint64(info.Size()) < length {
 		return false
 	}
-	return !d.clustered() || d.vouchedFor(name) >= length
+	return !s.clustered() || s.confirmedBytes(name) >= length
 }
 
-func (d *Depot) vouchedFor(name string) uint64 {
-	if text, err := os.ReadFile(d.partial(name) + vouched); err == nil && len(text) == 8 {
+func (s *Service) confirmedBytes(name string) uint64 {
+	if text, err := os.ReadFile(s.uploadPath(name) + confirmedSuffix); err == nil && len(text) == 8 {
 		return binary.BigEndian.Uint64(text)
 	}
 	return 0
 }
 
-// vouch notes how many bytes count. It is called after the row has counted them, and before any of them are replaced. A single
+// confirm notes how many bytes count. It is called after the row has counted them, and before any of them are replaced. A single
 // server notes it too, because it may found a cluster, but does not wait for the disk.
-func (u *upload) vouch(length uint64) error {
-	if u.vouchedFor(u.name) == length {
+func (u *upload) confirm(length uint64) error {
+	if u.confirmedBytes(u.name) == length {
 		return nil
 	}
-	f, err := os.OpenFile(u.partial(u.name)+vouched, os.O_CREATE|os.O_WRONLY, 0o600) // Not emptied: another node may be asking.
+	f, err := os.OpenFile(u.uploadPath(u.name)+confirmedSuffix, os.O_CREATE|os.O_WRONLY, 0o600) // Not emptied: another node may be asking.
 	if err != nil {
 		return err
 	}
@@ -64,12 +64,12 @@ func (u *upload) vouch(length uint64) error {
 	return errors.Join(err, f.Close())
 }
 
-// requireTurn refuses a request whose upload has gone on at another node meanwhile. Only this node knows of its lock.
-func (u *upload) requireTurn() error {
+// requireOwnership refuses a request whose upload has gone on at another node meanwhile. Only this node knows of its lock.
+func (u *upload) requireOwnership() error {
 	if !u.clustered() {
 		return nil
 	}
-	found, err := call[*pb.UploadResponse](u.Depot, u.who, &pb.UploadRequest{Ref: u.ref})
+	found, err := call[*pb.UploadResponse](u.Service, u.who, &pb.UploadRequest{Ref: u.ref})
 	if err == nil && found.File.Received != u.durable {
 		return errTakenOver
 	}
@@ -84,22 +84,22 @@ func validName(name string) bool {
 }
 
 // OpenUpload opens an unfinished upload for another node, if this one has so many bytes of it that count.
-func (d *Depot) OpenUpload(name string, length uint64) (*os.File, error) {
+func (s *Service) OpenUpload(name string, length uint64) (*os.File, error) {
 	if !validName(name) {
 		return nil, objects.ErrName
 	}
-	if !d.has(name, length) {
+	if !s.has(name, length) {
 		return nil, objects.ErrNotFound
 	}
-	return os.Open(d.partial(name))
+	return os.Open(s.uploadPath(name))
 }
 
 // DeleteCopy deletes what this node has of an object that the leader has deleted.
-func (d *Depot) DeleteCopy(name string) error {
+func (s *Service) DeleteCopy(name string) error {
 	if !validName(name) {
 		return objects.ErrName
 	}
-	return errors.Join(d.deleteUpload(name), d.delete(name))
+	return errors.Join(s.deleteUpload(name), s.delete(name))
 }
 
 // adopt fetches the durable bytes of an upload that has come so far on another node.
@@ -107,18 +107,18 @@ func (u *upload) adopt() (err error) {
 	if u.Peers == nil {
 		return objects.ErrNotFound
 	}
-	body, err := u.Peers.Upload(u.wanted, u.name, int64(u.durable))
+	body, err := u.Peers.Upload(u.preempted, u.name, int64(u.durable))
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, body.Close()) }()
-	if err := u.requireRoom(u.durable); err != nil {
+	if err := u.requireDiskSpace(u.durable); err != nil {
 		return err
 	}
-	if err := u.vouch(0); err != nil {
+	if err := u.confirm(0); err != nil {
 		return err
 	}
-	f, err := os.OpenFile(u.partial(u.name), os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
+	f, err := os.OpenFile(u.uploadPath(u.name), os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
@@ -126,5 +126,5 @@ func (u *upload) adopt() (err error) {
 	if err := errors.Join(err, f.Sync(), f.Close(), keyfile.SyncFolder(u.Dir)); err != nil {
 		return err
 	}
-	return u.vouch(u.durable)
+	return u.confirm(u.durable)
 }

@@ -23,7 +23,7 @@ const (
 type scanner struct {
 	Scanner
 	tenant string
-	places chan struct{}
+	slots  chan struct{}
 	down   atomic.Bool
 }
 
@@ -45,34 +45,34 @@ type scanData struct {
 }
 
 // scan asks the tenant's scanner about a file. Without a verdict, the owner's entity has it asked again later.
-func (d *Depot) scan(e entity.JournalEntry) error {
-	waits, err := await[*pb.UnscannedResponse](d, d.about(e, "Files.Unscanned", &pb.UnscannedRequest{Seq: e.Seq}))
+func (s *Service) scan(e entity.JournalEntry) error {
+	waits, err := await[*pb.UnscannedResponse](s, s.callFor(e, "Files.Unscanned", &pb.UnscannedRequest{Seq: e.Seq}))
 	if err != nil || waits.File == nil {
 		return err
 	}
-	s, f, owner := d.scanners[e.Ref.Tenant], waits.File, entity.Caller{Tenant: e.Ref.Tenant, User: waits.UserId, Number: e.Ref.ID}
-	s.places <- struct{}{}
-	refused, err := d.verdict(s, scanRequest{"file.scan", time.UnixMilli(f.At).UTC(), scanData{
-		Tenant: s.tenant, UserID: owner.User, Ref: f.Ref, Name: f.Name, Mime: f.Mime, Bytes: f.Bytes, URL: d.link(owner, f.Ref),
+	sc, f, owner := s.scanners[e.Ref.Tenant], waits.File, entity.Caller{Tenant: e.Ref.Tenant, User: waits.UserId, Number: e.Ref.ID}
+	sc.slots <- struct{}{}
+	refused, err := s.verdict(sc, scanRequest{"file.scan", time.UnixMilli(f.At).UTC(), scanData{
+		Tenant: sc.tenant, UserID: owner.User, Ref: f.Ref, Name: f.Name, Mime: f.Mime, Bytes: f.Bytes, URL: s.link(owner, f.Ref),
 	}})
-	<-s.places
+	<-sc.slots
 	judged := &pb.JudgeFileRequest{Ref: f.Ref, Undecided: refused == nil, Refused: refused != nil && *refused}
-	switch wasDown := s.down.Swap(err != nil); {
-	case d.crew.Working().Err() != nil:
+	switch wasDown := sc.down.Swap(err != nil); {
+	case s.group.Context().Err() != nil:
 		return errStopping
 	case err != nil:
-		if d.metrics.count(scannerDown); !wasDown {
-			d.Log.Warn("a scanner fails; new files are held back", "tenant", s.tenant, "error", err)
+		if s.metrics.count(scannerDown); !wasDown {
+			s.Log.Warn("a scanner fails; new files are held back", "tenant", sc.tenant, "error", err)
 		}
 	case judged.Refused:
-		d.metrics.count(scanRefused)
+		s.metrics.count(scanRefused)
 	}
-	_, err = await[*pb.JudgeFileResponse](d, d.about(e, "Files.Judge", judged))
+	_, err = await[*pb.JudgeFileResponse](s, s.callFor(e, "Files.Judge", judged))
 	return err
 }
 
 // verdict returns nil if the scanner does not know yet.
-func (d *Depot) verdict(s *scanner, req scanRequest) (refused *bool, err error) {
+func (s *Service) verdict(sc *scanner, req scanRequest) (refused *bool, err error) {
 	if err := processors.Scanner.Admit(req.Data); err != nil {
 		return nil, err
 	}
@@ -80,9 +80,9 @@ func (d *Depot) verdict(s *scanner, req scanRequest) (refused *bool, err error) 
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(d.crew.Working(), scanTimeout)
+	ctx, cancel := context.WithTimeout(s.group.Context(), scanTimeout)
 	defer cancel()
-	answer, err := d.Post(ctx, s.webhook(), req.Data.Ref, body)
+	answer, err := s.Post(ctx, sc.webhook(), req.Data.Ref, body)
 	if err != nil || len(answer) == 0 {
 		return nil, err
 	}

@@ -55,18 +55,18 @@ type Deps struct {
 	Metrics      prometheus.Registerer
 }
 
-// A Depot receives, stores and returns files.
-type Depot struct {
+// A Service receives, stores and returns files.
+type Service struct {
 	Deps
-	opened    time.Time
-	cleaner   media.Cleaner
-	metrics   *metrics
-	transfers transfers
-	locks     locks
-	losses    losses
-	keeping   sync.RWMutex // held by Keeping, and for reading by each deletion
+	opened     time.Time
+	cleaner    media.Cleaner
+	metrics    *metrics
+	transfers  transfers
+	locks      locks
+	losses     losses
+	deletionMu sync.RWMutex // held by Keeping, and for reading by each deletion
 
-	crew     *workgroup.Crew
+	group    *workgroup.Group
 	node     Node // set by Serve, like the next two
 	scanners map[entity.Tenant]*scanner
 	link     func(owner entity.Caller, ref string) string
@@ -75,7 +75,7 @@ type Depot struct {
 }
 
 // New returns a Depot. It does nothing before Serve.
-func New(deps Deps) (*Depot, error) {
+func New(deps Deps) (*Service, error) {
 	if err := os.MkdirAll(deps.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create the folder for uploads: %w", err)
 	}
@@ -83,45 +83,45 @@ func New(deps Deps) (*Depot, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Depot{Deps: deps, opened: time.Now(), metrics: m, crew: workgroup.New(deps.Log)}
-	d.cleaner.MemoryBytes, d.losses.objects = deps.MemoryBytes, map[string]loss{}
-	d.transfers = transfers{most: deps.MaxTransfers, metrics: m, holdUps: ratelimit.NewBuckets[ratelimit.User](), of: map[ratelimit.User]*sharer{}}
-	return d, nil
+	s := &Service{Deps: deps, opened: time.Now(), metrics: m, group: workgroup.New(deps.Log)}
+	s.cleaner.MemoryBytes, s.losses.objects = deps.MemoryBytes, map[string]loss{}
+	s.transfers = transfers{limit: deps.MaxTransfers, metrics: m, delays: ratelimit.NewBuckets[ratelimit.User](), of: map[ratelimit.User]*userTransfers{}}
+	return s, nil
 }
 
 // Serve begins the work. link returns the address at which a scanner can fetch a file.
-func (d *Depot) Serve(node Node, link func(owner entity.Caller, ref string) string) {
-	d.node, d.link, d.scanners = node, link, map[entity.Tenant]*scanner{}
-	for name, s := range d.Scanners {
+func (s *Service) Serve(node Node, link func(owner entity.Caller, ref string) string) {
+	s.node, s.link, s.scanners = node, link, map[entity.Tenant]*scanner{}
+	for name, sc := range s.Scanners {
 		t, _ := node.Tenant(name) // Both come from one configuration.
-		d.scanners[t] = &scanner{Scanner: s, tenant: name, places: make(chan struct{}, MaxScans)}
+		s.scanners[t] = &scanner{Scanner: sc, tenant: name, slots: make(chan struct{}, MaxScans)}
 	}
-	d.crew.Serve()
-	d.crew.Go(d.probe) // Until the store answers, or Stop.
+	s.group.MarkReady()
+	s.group.Go(s.probe) // Until the store answers, or Stop.
 }
 
 // Stop interrupts all transfers, which clients can resume, and waits for the followers.
-func (d *Depot) Stop() { d.crew.Stop(context.Background(), 0) }
+func (s *Service) Stop() { s.group.Stop(context.Background(), 0) }
 
 // Warning returns an error if the last use of the store has failed.
-func (d *Depot) Warning() error {
-	if err := d.failure.Load(); err != nil {
+func (s *Service) Warning() error {
+	if err := s.failure.Load(); err != nil {
 		return fmt.Errorf("files cannot be stored or read: %w", *err)
 	}
 	return nil
 }
 
 // call runs a method that may be internal.
-func call[Resp proto.Message](d *Depot, who entity.Caller, req proto.Message) (resp Resp, err error) {
-	c, refused := d.Registry.NewInternalCall(who, req)
+func call[Resp proto.Message](s *Service, who entity.Caller, req proto.Message) (resp Resp, err error) {
+	c, refused := s.Registry.NewInternalCall(who, req)
 	if refused != nil {
 		return resp, refused
 	}
-	return await[Resp](d, c)
+	return await[Resp](s, c)
 }
 
-func await[Resp proto.Message](d *Depot, c *entity.Call) (resp Resp, err error) {
-	reply, err := d.node.Await(c)
+func await[Resp proto.Message](s *Service, c *entity.Call) (resp Resp, err error) {
+	reply, err := s.node.Await(c)
 	resp, _ = reply.(Resp)
 	return resp, err
 }
@@ -129,65 +129,65 @@ func await[Resp proto.Message](d *Depot, c *entity.Call) (resp Resp, err error) 
 // Name returns the name of an object in the store.
 func Name(t entity.Tenant, object string) string { return fmt.Sprintf("%d/%s", t, object) }
 
-// partial returns the path of an unfinished upload.
-func (d *Depot) partial(name string) string {
-	return filepath.Join(d.Dir, strings.Replace(name, "/", "-", 1))
+// uploadPath returns the path of an unfinished upload.
+func (s *Service) uploadPath(name string) string {
+	return filepath.Join(s.Dir, strings.Replace(name, "/", "-", 1))
 }
 
-// stored notes the result of a use of the store, and returns what a client may know of it. The log says
+// recordStoreResult notes the result of a use of the store, and returns what a client may know of it. The log says
 // only when the store begins to fail and when it works again.
-func (d *Depot) stored(err error) error {
+func (s *Service) recordStoreResult(err error) error {
 	switch {
 	case err == nil:
-		if d.failure.Swap(nil) != nil {
-			d.Log.Info("the store of files works again")
+		if s.failure.Swap(nil) != nil {
+			s.Log.Info("the store of files works again")
 		}
 		return nil
-	case d.crew.Working().Err() != nil:
+	case s.group.Context().Err() != nil:
 		return errStopping
 	case isFull(err):
-		return d.metrics.problem(diskFull, ErrDiskFull)
+		return s.metrics.problem(diskFull, ErrDiskFull)
 	}
-	if d.failure.Swap(&err) == nil {
-		d.Log.Error("the store of files fails; uploads and deletions wait", "error", err)
+	if s.failure.Swap(&err) == nil {
+		s.Log.Error("the store of files fails; uploads and deletions wait", "error", err)
 	}
-	return d.metrics.problem(storeDown, entity.Errorf(entity.Overloaded, "files cannot be stored or read just now; try again later"))
+	return s.metrics.problem(storeDown, entity.Errorf(entity.Overloaded, "files cannot be stored or read just now; try again later"))
 }
 
 var errStopping = entity.Errorf(entity.Overloaded, "the server is stopping; try again")
 
-// probeEvery is how long a warning from the start can outlast its cause.
-const probeEvery = time.Minute
+// probeInterval is how long a warning from the start can outlast its cause.
+const probeInterval = time.Minute
 
 // probe asks the store for an object that does not exist, so that wrong settings show before the first upload.
-func (d *Depot) probe() {
+func (s *Service) probe() {
 	for {
-		r, err := d.Store.Open(d.crew.Working(), Name(0, strings.Repeat("0", 32)), 0, 1)
+		r, err := s.Store.Open(s.group.Context(), Name(0, strings.Repeat("0", 32)), 0, 1)
 		if err == nil {
 			err = r.Close()
 		} else if errors.Is(err, objects.ErrNotFound) {
 			err = nil
 		}
-		if d.stored(err) == nil || !workgroup.Sleep(d.crew.Working(), probeEvery) {
+		if s.recordStoreResult(err) == nil || !workgroup.Sleep(s.group.Context(), probeInterval) {
 			return
 		}
 	}
 }
 
-// DeleteLeftovers deletes the uploads that are not needed any more, because the store was restored, or the server stopped
+// DeleteStaleUploads deletes the uploads that are not needed any more, because the store was restored, or the server stopped
 // just after their end. unfinished calls keep with the object of each unfinished upload. Its row is older than its
 // file, so one that the rows do not name after the folder was read is never needed again.
-func (d *Depot) DeleteLeftovers(unfinished func(keep func(name string)) error) error {
-	all, err := os.ReadDir(d.Dir)
+func (s *Service) DeleteStaleUploads(unfinished func(keep func(name string)) error) error {
+	all, err := os.ReadDir(s.Dir)
 	if err != nil || len(all) == 0 {
 		return err
 	}
 	kept := map[string]bool{}
-	if err := unfinished(func(name string) { kept[d.partial(name)] = true }); err != nil {
+	if err := unfinished(func(name string) { kept[s.uploadPath(name)] = true }); err != nil {
 		return err
 	}
 	for _, e := range all {
-		if path := filepath.Join(d.Dir, e.Name()); uploadFile.MatchString(e.Name()) && !kept[strings.TrimSuffix(strings.TrimSuffix(path, cleaned), vouched)] {
+		if path := filepath.Join(s.Dir, e.Name()); uploadFile.MatchString(e.Name()) && !kept[strings.TrimSuffix(strings.TrimSuffix(path, cleanSuffix), confirmedSuffix)] {
 			err = errors.Join(err, remove(path))
 		}
 	}

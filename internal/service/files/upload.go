@@ -25,11 +25,11 @@ type Upload struct {
 	Until          time.Time // when it is deleted unless it is complete; zero: it is
 }
 
-// A Piece is the next part of an upload.
-type Piece struct {
+// A Chunk is the next part of an upload.
+type Chunk struct {
 	Offset uint64
-	// Again means that the server may have its first bytes already, which it then skips.
-	Again bool
+	// Retry means that the server may have its first bytes already, which it then skips.
+	Retry bool
 	// Body returns its bytes. Reading them must fail when the context ends, and with
 	// os.ErrDeadlineExceeded if they come too slowly.
 	Body func(context.Context) io.Reader
@@ -39,29 +39,29 @@ type Piece struct {
 }
 
 // Begin begins an upload.
-func (d *Depot) Begin(who entity.Caller, req *pb.BeginFileRequest) (*pb.BeginFileResponse, error) {
-	if err := d.requireRoom(0); err != nil {
+func (s *Service) Begin(who entity.Caller, req *pb.BeginFileRequest) (*pb.BeginFileResponse, error) {
+	if err := s.requireDiskSpace(0); err != nil {
 		return nil, err
 	}
-	resp, err := call[*pb.BeginFileResponse](d, who, req)
-	d.Begun(req, err)
+	resp, err := call[*pb.BeginFileResponse](s, who, req)
+	s.ObserveBegin(req, err)
 	return resp, err
 }
 
-// Begun counts what was wrong with a call of Files.Begin, which clients can also make themselves.
-func (d *Depot) Begun(req *pb.BeginFileRequest, err error) {
+// ObserveBegin counts what was wrong with a call of Files.Begin, which clients can also make themselves.
+func (s *Service) ObserveBegin(req *pb.BeginFileRequest, err error) {
 	switch {
 	case err != nil && entity.Public(err).Code == entity.TooLarge:
-		d.metrics.count(overLimit)
+		s.metrics.count(overLimit)
 	case err == nil && strings.ContainsAny(req.Name, `/\`):
-		d.metrics.count(unsafeName)
+		s.metrics.count(unsafeName)
 	}
 }
 
 // Resume says where a client has to go on. It ends an earlier request for this upload first, so that the
 // answer stays true.
-func (d *Depot) Resume(who entity.Caller, ref string) (Upload, error) {
-	u, err := d.hold(who, ref)
+func (s *Service) Resume(who entity.Caller, ref string) (Upload, error) {
+	u, err := s.lockUpload(who, ref)
 	if err != nil {
 		return Upload{}, err
 	}
@@ -71,19 +71,19 @@ func (d *Depot) Resume(who entity.Caller, ref string) (Upload, error) {
 
 // Write adds a piece to an upload, and completes it after its last byte. What has arrived is kept, also if it
 // returns an error.
-func (d *Depot) Write(who entity.Caller, ref string, p Piece) (Upload, error) {
-	owner, end, err := d.transfers.begin(who)
+func (s *Service) Write(who entity.Caller, ref string, p Chunk) (Upload, error) {
+	owner, end, err := s.transfers.begin(who)
 	if err != nil {
 		return Upload{}, err
 	}
 	defer end()
-	u, err := d.hold(who, ref)
+	u, err := s.lockUpload(who, ref)
 	if err != nil {
 		return Upload{}, err
 	}
 	defer u.release()
 	switch u.owner = owner; {
-	case p.Offset != u.durable && !p.Again:
+	case p.Offset != u.durable && !p.Retry:
 		err = entity.Errorf(entity.Conflict, "this upload goes on at offset %d", u.durable)
 	case u.durable < u.row.Length:
 		err = u.write(p)
@@ -93,9 +93,9 @@ func (d *Depot) Write(who entity.Caller, ref string, p Piece) (Upload, error) {
 
 // An upload is one on which a request works.
 type upload struct {
-	*Depot
+	*Service
 	who     entity.Caller
-	owner   *sharer
+	owner   *userTransfers
 	ref     string
 	name    string // of its object
 	row     *pb.OwnFile
@@ -103,27 +103,27 @@ type upload struct {
 	file    *os.File
 	deleted bool // by refuse
 
-	wanted  context.Context // ends when another request wants it
-	release func()
+	preempted context.Context // ends when another request wants it
+	release   func()
 }
 
-// hold locks an upload. It reads the row again after that: the deletion of an upload takes the same lock, so
+// lockUpload locks an upload. It reads the row again after that: the deletion of an upload takes the same lock, so
 // nothing is written for one that is gone.
-func (d *Depot) hold(who entity.Caller, ref string) (*upload, error) {
-	found, err := call[*pb.UploadResponse](d, who, &pb.UploadRequest{Ref: ref})
+func (s *Service) lockUpload(who entity.Caller, ref string) (*upload, error) {
+	found, err := call[*pb.UploadResponse](s, who, &pb.UploadRequest{Ref: ref})
 	if err != nil {
 		return nil, err
 	}
-	u := &upload{Depot: d, who: who, ref: ref, name: Name(who.Tenant, found.Object)}
-	if u.wanted, u.release, err = d.locks.take(d.crew.Working(), u.name); err != nil {
+	u := &upload{Service: s, who: who, ref: ref, name: Name(who.Tenant, found.Object)}
+	if u.preempted, u.release, err = s.locks.take(s.group.Context(), u.name); err != nil {
 		return nil, err
 	}
-	if found, err = call[*pb.UploadResponse](d, who, &pb.UploadRequest{Ref: ref}); err != nil {
+	if found, err = call[*pb.UploadResponse](s, who, &pb.UploadRequest{Ref: ref}); err != nil {
 		u.release()
 		return nil, err
 	}
 	u.row, u.durable = found.File, found.File.Received
-	if u.row.State == pb.OwnFile_UPLOADING && u.durable > 0 && !d.has(u.name, u.durable) && u.adopt() != nil {
+	if u.row.State == pb.OwnFile_UPLOADING && u.durable > 0 && !s.has(u.name, u.durable) && u.adopt() != nil {
 		u.durable = 0 // Backups have no unfinished uploads.
 	}
 	return u, nil
@@ -136,25 +136,25 @@ func (u *upload) state() Upload {
 	return Upload{Offset: u.durable, Length: u.row.Length, Until: time.UnixMilli(u.row.Due)}
 }
 
-func (u *upload) write(p Piece) (err error) {
-	if err := u.requireRoom(u.row.Length - u.durable); err != nil {
+func (u *upload) write(p Chunk) (err error) {
+	if err := u.requireDiskSpace(u.row.Length - u.durable); err != nil {
 		return err
 	}
 	if u.durable < u.row.Received { // First, or the new bytes would pass for those that were lost.
-		if _, err := call[*pb.FileProgressResponse](u.Depot, u.who, &pb.FileProgressRequest{Ref: u.ref}); err != nil {
+		if _, err := call[*pb.FileProgressResponse](u.Service, u.who, &pb.FileProgressRequest{Ref: u.ref}); err != nil {
 			return err
 		}
 	}
-	if err := u.vouch(u.durable); err != nil {
-		return u.stored(err)
+	if err := u.confirm(u.durable); err != nil {
+		return u.recordStoreResult(err)
 	}
-	if u.file, err = os.OpenFile(u.partial(u.name), os.O_CREATE|os.O_RDWR, 0o600); err != nil {
-		return u.stored(err)
+	if u.file, err = os.OpenFile(u.uploadPath(u.name), os.O_CREATE|os.O_RDWR, 0o600); err != nil {
+		return u.recordStoreResult(err)
 	}
 	defer u.file.Close() //nolint:errcheck // What counts was synced.
 	// After a crash the file may have more than what was durable, and that may be anything.
 	if err := u.file.Truncate(int64(u.durable)); err != nil {
-		return u.stored(err)
+		return u.recordStoreResult(err)
 	}
 	end, err := u.receive(p)
 	switch {
@@ -174,15 +174,15 @@ func (u *upload) write(p Piece) (err error) {
 }
 
 // receive copies a piece to the file, and returns the offset after the last byte that it has written.
-func (u *upload) receive(p Piece) (end uint64, err error) {
+func (u *upload) receive(p Chunk) (end uint64, err error) {
 	buffer := buffers.Get().(*[bufferBytes]byte)
 	defer buffers.Put(buffer)
-	body := p.Body(u.wanted)
+	body := p.Body(u.preempted)
 	if p.Hash != nil {
 		body = io.TeeReader(body, p.Hash)
 	}
 	if _, err := io.CopyN(io.Discard, body, int64(u.durable-p.Offset)); err != nil {
-		return u.durable, u.broken(err)
+		return u.durable, u.bodyError(err)
 	}
 	for end = u.durable; ; {
 		n, ended := fill(body, buffer[:])
@@ -190,14 +190,14 @@ func (u *upload) receive(p Piece) (end uint64, err error) {
 			return u.durable, entity.Errorf(entity.TooLarge, "these are more than the %d bytes that were announced", u.row.Length)
 		}
 		if _, err := u.file.WriteAt(buffer[:n], int64(end)); err != nil {
-			return end, u.stored(err)
+			return end, u.recordStoreResult(err)
 		}
 		end += uint64(n)
 		u.metrics.received.Add(float64(n))
 		if ended != nil {
-			return end, u.broken(ended)
+			return end, u.bodyError(ended)
 		}
-		if err := u.requireRoom(0); err != nil {
+		if err := u.requireDiskSpace(0); err != nil {
 			return end, err
 		}
 		if p.Hash == nil && end-u.durable >= checkpointBytes && end < u.row.Length {
@@ -218,14 +218,14 @@ func fill(r io.Reader, b []byte) (n int, err error) {
 	return n, err
 }
 
-// broken returns the refusal for the error that has ended a body, or nil if that was its end.
-func (u *upload) broken(err error) error {
+// bodyError returns the refusal for the error that has ended a body, or nil if that was its end.
+func (u *upload) bodyError(err error) error {
 	switch {
 	case err == io.EOF:
 		return nil
-	case u.crew.Working().Err() != nil:
+	case u.group.Context().Err() != nil:
 		return errStopping
-	case u.wanted.Err() != nil:
+	case u.preempted.Err() != nil:
 		return errTakenOver
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return u.metrics.problem(stalled, ErrStalled)
@@ -245,17 +245,17 @@ func (u *upload) checkpoint(end uint64) error {
 		err = errors.Join(err, keyfile.SyncFolder(u.Dir))
 	}
 	if err != nil {
-		return u.stored(err)
+		return u.recordStoreResult(err)
 	}
-	if err := u.requireTurn(); err != nil {
+	if err := u.requireOwnership(); err != nil {
 		return err
 	}
-	if _, err := call[*pb.FileProgressResponse](u.Depot, u.who, &pb.FileProgressRequest{Ref: u.ref, Received: end}); err != nil {
+	if _, err := call[*pb.FileProgressResponse](u.Service, u.who, &pb.FileProgressRequest{Ref: u.ref, Received: end}); err != nil {
 		return err
 	}
 	u.durable = end
-	if err := u.vouch(end); err != nil {
-		return u.stored(err)
+	if err := u.confirm(end); err != nil {
+		return u.recordStoreResult(err)
 	}
 	return nil
 }

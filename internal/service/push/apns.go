@@ -19,20 +19,20 @@ import (
 const (
 	apnsURL        = "https://api.push.apple.com"
 	apnsSandboxURL = "https://api.sandbox.push.apple.com"
-	// apnsTokenLife is how long a token is used. Apple wants a new one after 20 to 60 minutes.
-	apnsTokenLife = 40 * time.Minute
+	// apnsTokenTTL is how long a token is used. Apple wants a new one after 20 to 60 minutes.
+	apnsTokenTTL = 40 * time.Minute
 )
 
 // apns sends to the Apple Push Notification service, over HTTP/2 and with a signed token.
 type apns struct {
 	APNs
-	net    *network
+	net    *httpClient
 	url    string
 	key    *ecdsa.PrivateKey
 	bearer *credential
 }
 
-func newAPNs(net *network, c APNs) (*apns, error) {
+func newAPNs(net *httpClient, c APNs) (*apns, error) {
 	text, err := keyfile.ReadPrivate(c.KeyFile)
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func newAPNs(net *network, c APNs) (*apns, error) {
 	return a, nil
 }
 
-func (s *apns) send(ctx context.Context, p *parcel) answer {
+func (s *apns) send(ctx context.Context, p *payload) sendResult {
 	now := s.net.now()
 	token, failure := s.bearer.get(ctx, now, s.sign)
 	if token == "" {
@@ -63,7 +63,7 @@ func (s *apns) send(ctx context.Context, p *parcel) answer {
 	}
 	a := s.net.post(ctx, true, s.url+"/3/device/"+p.Address.Token, http.Header{
 		"Authorization": {"bearer " + token}, "Apns-Topic": {s.Topic}, "Apns-Push-Type": {"alert"}, "Apns-Priority": {priority},
-		"Apns-Collapse-Id": {p.CollapseKey}, "Apns-Expiration": {strconv.FormatInt(now.Add(p.life()).Unix(), 10)},
+		"Apns-Collapse-Id": {p.CollapseKey}, "Apns-Expiration": {strconv.FormatInt(now.Add(p.ttl()).Unix(), 10)},
 	}, body)
 	var response struct{ Reason string }
 	_ = json.Unmarshal(a.body, &response) // Then there is no reason.
@@ -79,19 +79,19 @@ func (s *apns) send(ctx context.Context, p *parcel) answer {
 	return a
 }
 
-func (s *apns) sign() (token string, life time.Duration, failure answer) {
+func (s *apns) sign() (token string, life time.Duration, failure sendResult) {
 	unsigned := jwt.NewWithClaims(jwt.SigningMethodES256, jwt.MapClaims{"iss": s.TeamID, "iat": s.net.now().Unix()})
 	unsigned.Header["kid"] = s.KeyID
 	token, err := unsigned.SignedString(s.key)
 	if err != nil {
 		return "", 0, failed(err)
 	}
-	return token, apnsTokenLife, answer{}
+	return token, apnsTokenTTL, sendResult{}
 }
 
 // aps returns what the system does with a notification. Only the app can remove one, and it may not be running. So a deleted
 // message is also replaced, without a sound.
-func aps(p *parcel) map[string]any {
+func aps(p *payload) map[string]any {
 	n, aps := p.Notification, map[string]any{}
 	if p.counted {
 		aps["badge"] = n.Badge

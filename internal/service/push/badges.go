@@ -11,19 +11,19 @@ import (
 
 // Whoever sends a message is not charged for the badges of its receivers, so a count must be cheap (BenchmarkPush).
 const (
-	// maxTallied bounds the dialogs in a generation of badges. 512 Ki: 8 MiB, for 8,000 people with 50 dialogs each.
-	maxTallied = 512 << 10
+	// maxCachedDialogs bounds the dialogs in a generation of badges. 512 Ki: 8 MiB, for 8,000 people with 50 dialogs each.
+	maxCachedDialogs = 512 << 10
 	// badgeWeight is the memory of a badge without dialogs, in dialogs.
 	badgeWeight = 10
-	// generationLasts is how long a generation is filled at most. A badge is forgotten when two have ended without a push.
-	generationLasts = time.Hour
+	// generationTTL is how long a generation is filled at most. A badge is forgotten when two have ended without a push.
+	generationTTL = time.Hour
 
 	// askRows is what it costs to ask a conversation, in rows of the person's own.
 	askRows = 10
-	// dearRows is from how many rows on a count is used again, whatever happens: 2,000 dialogs, or 200 that have changed.
-	dearRows = 2000
-	// perDearRow is how long that is. 500 µs: some hundred times as long as the count took.
-	perDearRow = 500 * time.Microsecond
+	// expensiveRows is from how many rows on a count is used again, whatever happens: 2,000 dialogs, or 200 that have changed.
+	expensiveRows = 2000
+	// cacheTimePerRow is how long that is. 500 µs: some hundred times as long as the count took.
+	cacheTimePerRow = 500 * time.Microsecond
 )
 
 // A badge is the number of unread messages in the dialogs of a person that are not muted.
@@ -33,15 +33,15 @@ type badge struct {
 	until time.Time // it is not counted again before this
 }
 
-// badges has those of the people who were notified lately, in two generations.
-type badges struct {
+// badgeCache has those of the people who were notified lately, in two generations.
+type badgeCache struct {
 	mu            sync.Mutex // guards the fields below
 	recent, older map[entity.Ref]*badge
 	weight        int // of recent, in dialogs
 }
 
 // badgeOf returns the badge for a notification, and whether it is known.
-func (w *Worker) badgeOf(e errand) (unread uint64, counted bool) {
+func (w *Worker) badgeOf(e deviceKey) (unread uint64, counted bool) {
 	who := entity.UserCaller(e.tenant, e.user, "")
 	b, isRecent := w.badges.of(who.Ref())
 	b.mu.Lock()
@@ -58,15 +58,15 @@ func (w *Worker) badgeOf(e errand) (unread uint64, counted bool) {
 	if err := w.node.WithView(who, func(v *entity.View) { b.tally, read, asked = b.tally.Refresh(v) }); err != nil {
 		return 0, false
 	}
-	w.metrics.glances.Add(float64(asked))
-	if rows := read + askRows*asked; rows >= dearRows {
-		b.until = time.Now().Add(time.Duration(rows) * perDearRow)
+	w.metrics.summaries.Add(float64(asked))
+	if rows := read + askRows*asked; rows >= expensiveRows {
+		b.until = time.Now().Add(time.Duration(rows) * cacheTimePerRow)
 	}
 	return b.tally.Total(), true
 }
 
 // of returns the badge of a person, and whether it was in the recent generation. Now it is.
-func (all *badges) of(who entity.Ref) (b *badge, isRecent bool) {
+func (all *badgeCache) of(who entity.Ref) (b *badge, isRecent bool) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if b = all.recent[who]; b != nil {
@@ -83,17 +83,17 @@ func (all *badges) of(who entity.Ref) (b *badge, isRecent bool) {
 }
 
 // grow adds to the weight of the recent generation, and ends it if it is full.
-func (all *badges) grow(dialogs int) {
+func (all *badgeCache) grow(dialogs int) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if all.weight += dialogs; all.weight > maxTallied {
+	if all.weight += dialogs; all.weight > maxCachedDialogs {
 		all.recent, all.older, all.weight = nil, all.recent, 0
 	}
 }
 
 // ageBadges ends each generation that has lasted long enough.
 func (w *Worker) ageBadges() {
-	for workgroup.Sleep(w.crew.Working(), generationLasts) {
-		w.badges.grow(2 * maxTallied)
+	for workgroup.Sleep(w.group.Context(), generationTTL) {
+		w.badges.grow(2 * maxCachedDialogs)
 	}
 }

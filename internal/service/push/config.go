@@ -87,7 +87,7 @@ func (c Config) Validate() error {
 
 // CheckFiles reads the files with keys. An error begins with a setting.
 func (c Config) CheckFiles() error {
-	_, err := c.providers(&network{})
+	_, err := c.providers(&httpClient{})
 	return err
 }
 

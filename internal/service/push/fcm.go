@@ -19,8 +19,8 @@ import (
 const (
 	fcmURL   = "https://fcm.googleapis.com"
 	fcmScope = "https://www.googleapis.com/auth/firebase.messaging"
-	// assertionLife is the longest that Google accepts.
-	assertionLife = time.Hour
+	// assertionTTL is the longest that Google accepts.
+	assertionTTL = time.Hour
 	// maxCollapseKeys is the number that FCM keeps for a device. With more it would drop notifications.
 	maxCollapseKeys = 4
 )
@@ -28,7 +28,7 @@ const (
 // fcm sends by version 1 of the HTTP API of Firebase Cloud Messaging. Messages have only data, because the app could
 // not take back a notification that the system has shown by itself.
 type fcm struct {
-	net     *network
+	net     *httpClient
 	url     string
 	account serviceAccount
 	key     *rsa.PrivateKey
@@ -43,7 +43,7 @@ type serviceAccount struct {
 	TokenURL string `json:"token_uri"`
 }
 
-func newFCM(net *network, c FCM) (*fcm, error) {
+func newFCM(net *httpClient, c FCM) (*fcm, error) {
 	text, err := keyfile.ReadPrivate(c.KeyFile)
 	if err != nil {
 		return nil, err
@@ -62,12 +62,12 @@ func newFCM(net *network, c FCM) (*fcm, error) {
 	return f, nil
 }
 
-func (f *fcm) send(ctx context.Context, p *parcel) answer {
-	token, failure := f.access.get(ctx, f.net.now(), func() (string, time.Duration, answer) { return f.signIn(ctx) })
+func (f *fcm) send(ctx context.Context, p *payload) sendResult {
+	token, failure := f.access.get(ctx, f.net.now(), func() (string, time.Duration, sendResult) { return f.signIn(ctx) })
 	if token == "" {
 		return failure
 	}
-	android := map[string]any{"priority": "NORMAL", "ttl": fmt.Sprintf("%ds", p.life()/time.Second)}
+	android := map[string]any{"priority": "NORMAL", "ttl": fmt.Sprintf("%ds", p.ttl()/time.Second)}
 	if p.shows() { // FCM lowers the priority of an app whose urgent messages show nothing.
 		android["priority"] = "HIGH"
 	}
@@ -96,10 +96,10 @@ func (f *fcm) send(ctx context.Context, p *parcel) answer {
 }
 
 // signIn exchanges a signed assertion for an access token (RFC 7523).
-func (f *fcm) signIn(ctx context.Context) (token string, life time.Duration, failure answer) {
+func (f *fcm) signIn(ctx context.Context) (token string, life time.Duration, failure sendResult) {
 	now := f.net.now()
 	assertion := jwt.NewWithClaims(jwt.SigningMethodRS256, jwt.MapClaims{
-		"iss": f.account.Email, "scope": fcmScope, "aud": f.account.TokenURL, "iat": now.Unix(), "exp": now.Add(assertionLife).Unix(),
+		"iss": f.account.Email, "scope": fcmScope, "aud": f.account.TokenURL, "iat": now.Unix(), "exp": now.Add(assertionTTL).Unix(),
 	})
 	assertion.Header["kid"] = f.account.KeyID
 	signed, err := assertion.SignedString(f.key)
@@ -118,7 +118,7 @@ func (f *fcm) signIn(ctx context.Context) (token string, life time.Duration, fai
 	case a.outcome != accepted || json.Unmarshal(a.body, &granted) != nil || granted.Token == "":
 		return "", 0, a.asUnauthorized()
 	}
-	return granted.Token, time.Duration(granted.Seconds) * time.Second / 2, answer{}
+	return granted.Token, time.Duration(granted.Seconds) * time.Second / 2, sendResult{}
 }
 
 // fcmError returns the code of an FcmError in a response, or "".

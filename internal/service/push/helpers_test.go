@@ -26,8 +26,8 @@ import (
 	"kith/storage"
 )
 
-// patience is how long a test waits for anything that ought to happen.
-const patience = 60 * time.Second
+// testTimeout is how long a test waits for anything that ought to happen.
+const testTimeout = 60 * time.Second
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -41,19 +41,19 @@ func wait[T any](t testing.TB, from <-chan T) T {
 	select {
 	case got := <-from:
 		return got
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("nothing came in time")
 		panic("unreachable")
 	}
 }
 
-// A world is a Worker with a real host and a real store, in memory. Only the providers are replaced.
-type world struct {
+// A fixture is a Worker with a real host and a real store, in memory. Only the providers are replaced.
+type fixture struct {
 	t       testing.TB
 	disk    vfs.FS
 	config  Config
 	prepare func(*Worker) // before it serves
-	logged  logged
+	logged  logBuffer
 
 	reg    *entity.Registry
 	db     *storage.DB
@@ -62,147 +62,147 @@ type world struct {
 	tenant entity.Tenant
 }
 
-type logged struct {
+type logBuffer struct {
 	mu   sync.Mutex // guards text
 	text strings.Builder
 }
 
-func (l *logged) Write(b []byte) (int, error) {
+func (l *logBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(b)
 }
 
-func (l *logged) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.String()
 }
 
-// newWorld starts a server, which ends with the test. Without a Wait it pushes at once.
-func newWorld(t testing.TB, config Config, prepare func(*Worker)) *world {
+// newFixture starts a server, which ends with the test. Without a Wait it pushes at once.
+func newFixture(t testing.TB, config Config, prepare func(*Worker)) *fixture {
 	t.Helper()
 	if config.Wait == 0 {
 		config.Wait = time.Nanosecond
 	}
-	w := &world{t: t, disk: vfs.NewMem(), config: config, prepare: prepare}
-	w.start()
-	t.Cleanup(w.stop)
-	return w
+	fx := &fixture{t: t, disk: vfs.NewMem(), config: config, prepare: prepare}
+	fx.start()
+	t.Cleanup(fx.stop)
+	return fx
 }
 
-func (w *world) start() {
-	w.t.Helper()
-	must(w.t, w.config.Validate())
-	log := slog.New(slog.NewTextHandler(&w.logged, nil))
+func (fx *fixture) start() {
+	fx.t.Helper()
+	must(fx.t, fx.config.Validate())
+	log := slog.New(slog.NewTextHandler(&fx.logged, nil))
 	reg, err := entity.New(feature.All...)
-	must(w.t, err)
-	w.db, err = storage.Open(storage.Config{FS: w.disk, Dir: "db", Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { panic(err) }})
-	must(w.t, err)
-	w.reg = reg.WithSecret(w.db.Secret())
-	w.worker, err = New(Deps{
-		Registry: w.reg, Secret: w.db.Secret(), Tenants: map[string]Config{"acme": w.config}, Now: time.Now, Log: log, Metrics: prometheus.NewRegistry(),
+	must(fx.t, err)
+	fx.db, err = storage.Open(storage.Config{FS: fx.disk, Dir: "db", Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { panic(err) }})
+	must(fx.t, err)
+	fx.reg = reg.WithSecret(fx.db.Secret())
+	fx.worker, err = New(Deps{
+		Registry: fx.reg, Secret: fx.db.Secret(), Tenants: map[string]Config{"acme": fx.config}, Now: time.Now, Log: log, Metrics: prometheus.NewRegistry(),
 	})
-	must(w.t, err)
-	w.worker.attemptFor = patience // No test depends on how fast the machine is.
-	w.worker.net.any.ResponseHeaderTimeout, w.worker.net.any.TLSHandshakeTimeout = 0, 0
-	if w.prepare != nil {
-		w.prepare(w.worker)
+	must(fx.t, err)
+	fx.worker.attemptTimeout = testTimeout // No test depends on how fast the machine is.
+	fx.worker.net.any.ResponseHeaderTimeout, fx.worker.net.any.TLSHandshakeTimeout = 0, 0
+	if fx.prepare != nil {
+		fx.prepare(fx.worker)
 	}
 	policy, _ := entity.Profile("bench")
-	policy.Push = w.config.Offer()
-	w.host, err = host.Start(host.Config{
-		Registry: w.reg, Storage: w.db, Consumers: map[string]host.Consumer{Follower: w.worker}, Log: log,
+	policy.Push = fx.config.Offer()
+	fx.host, err = host.Start(host.Config{
+		Registry: fx.reg, Storage: fx.db, Consumers: map[string]host.Consumer{ConsumerName: fx.worker}, Log: log,
 		Tenants: map[string]*entity.Policy{"acme": &policy}, Fatal: func(err error) { panic(err) },
 	})
-	must(w.t, err)
-	w.tenant, _ = w.host.Tenant("acme")
-	w.worker.Serve(w.host)
+	must(fx.t, err)
+	fx.tenant, _ = fx.host.Tenant("acme")
+	fx.worker.Serve(fx.host)
 }
 
-func (w *world) stop() {
-	w.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+func (fx *fixture) stop() {
+	fx.t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
-	w.worker.Stop(ctx)
-	must(w.t, w.host.Stop(ctx))
-	must(w.t, w.db.Close())
+	fx.worker.Stop(ctx)
+	must(fx.t, fx.host.Stop(ctx))
+	must(fx.t, fx.db.Close())
 }
 
 // call makes a call as "user" or "user/device", and returns the reply.
-func (w *world) call(who string, req proto.Message) proto.Message {
-	w.t.Helper()
+func (fx *fixture) call(who string, req proto.Message) proto.Message {
+	fx.t.Helper()
 	user, device, other := strings.Cut(who, "/")
 	if !other {
 		device = "phone"
 	}
-	c, refused := w.reg.NewInternalCall(entity.UserCaller(w.tenant, user, device), req)
+	c, refused := fx.reg.NewInternalCall(entity.UserCaller(fx.tenant, user, device), req)
 	if refused != nil {
-		w.t.Fatal(refused)
+		fx.t.Fatal(refused)
 	}
 	results := make(chan entity.Result, 1)
-	w.host.Submit(c, func(r entity.Result) { results <- r })
-	r := wait(w.t, results)
+	fx.host.Submit(c, func(r entity.Result) { results <- r })
+	r := wait(fx.t, results)
 	if r.Err != nil {
-		w.t.Fatalf("%s of %s: %v", c.Method.Name, who, r.Err)
+		fx.t.Fatalf("%s of %s: %v", c.Method.Name, who, r.Err)
 	}
 	return r.Reply
 }
 
-func (w *world) register(who string, address *pb.PushAddress) {
-	w.t.Helper()
-	w.call(who, &pb.ConnectDeviceRequest{})
-	w.call(who, &pb.GiveConsentRequest{Purpose: "push", Version: 1})
-	w.call(who, &pb.RegisterPushRequest{Address: address})
+func (fx *fixture) register(who string, address *pb.PushAddress) {
+	fx.t.Helper()
+	fx.call(who, &pb.ConnectDeviceRequest{})
+	fx.call(who, &pb.GiveConsentRequest{Purpose: "push", Version: 1})
+	fx.call(who, &pb.RegisterPushRequest{Address: address})
 }
 
-func (w *world) registered(who string) bool {
-	w.t.Helper()
-	return w.call(who, &pb.GetPushRequest{}).(*pb.GetPushResponse).Registered != 0
+func (fx *fixture) registered(who string) bool {
+	fx.t.Helper()
+	return fx.call(who, &pb.GetPushRequest{}).(*pb.GetPushResponse).Registered != 0
 }
 
 // direct opens ann's conversation with somebody from both sides, and waits until both have its dialog.
-func (w *world) direct(other string) uint64 {
-	w.t.Helper()
-	w.call("ann", &pb.OpenDirectRequest{UserId: other})
-	id := w.call(other, &pb.OpenDirectRequest{UserId: "ann"}).(*pb.OpenDirectResponse).ConversationId
-	w.until("all tells have arrived", w.host.Settled)
+func (fx *fixture) direct(other string) uint64 {
+	fx.t.Helper()
+	fx.call("ann", &pb.OpenDirectRequest{UserId: other})
+	id := fx.call(other, &pb.OpenDirectRequest{UserId: "ann"}).(*pb.OpenDirectResponse).ConversationId
+	fx.until("all tells have arrived", fx.host.Settled)
 	return id
 }
 
-func (w *world) group(members ...string) uint64 {
-	w.t.Helper()
+func (fx *fixture) group(members ...string) uint64 {
+	fx.t.Helper()
 	for _, m := range members {
-		w.direct(m) // Strangers would only get an invitation.
+		fx.direct(m) // Strangers would only get an invitation.
 	}
-	id := w.call("ann", &pb.CreateGroupRequest{RequestId: rand.Text(), Name: "Garden"}).(*pb.CreateGroupResponse).ConversationId
-	w.call("ann", &pb.InviteRequest{ConversationId: id, UserIds: members})
-	w.until("all tells have arrived", w.host.Settled)
+	id := fx.call("ann", &pb.CreateGroupRequest{RequestId: rand.Text(), Name: "Garden"}).(*pb.CreateGroupResponse).ConversationId
+	fx.call("ann", &pb.InviteRequest{ConversationId: id, UserIds: members})
+	fx.until("all tells have arrived", fx.host.Settled)
 	return id
 }
 
-func (w *world) say(conversation uint64, text string) uint64 {
-	w.t.Helper()
+func (fx *fixture) say(conversation uint64, text string) uint64 {
+	fx.t.Helper()
 	content := pb.TextContent(text)
-	return w.call("ann", &pb.SendRequest{ConversationId: conversation, Content: content}).(*pb.SendResponse).Seq
+	return fx.call("ann", &pb.SendRequest{ConversationId: conversation, Content: content}).(*pb.SendResponse).Seq
 }
 
 // until waits for something of which no channel tells. Between two looks it makes a call, so that it does not have to sleep.
-func (w *world) until(what string, is func() bool) {
-	w.t.Helper()
-	for deadline := time.Now().Add(patience); !is(); runtime.Gosched() {
+func (fx *fixture) until(what string, is func() bool) {
+	fx.t.Helper()
+	for deadline := time.Now().Add(testTimeout); !is(); runtime.Gosched() {
 		if time.Now().After(deadline) {
-			w.t.Fatalf("it never came true that %s", what)
+			fx.t.Fatalf("it never came true that %s", what)
 		}
-		w.call("nobody", &pb.SetForegroundRequest{})
+		fx.call("nobody", &pb.SetForegroundRequest{})
 	}
 }
 
 // counted waits until so many attempts have had an outcome, and all couriers have gone.
-func (w *world) counted(provider, outcome string, want float64) {
-	w.t.Helper()
-	w.until("an attempt was counted as "+outcome, func() bool {
-		return valueOf(w.worker.metrics.attempts.WithLabelValues("acme", provider, outcome)) == want && valueOf(w.worker.metrics.waiting) == 0
+func (fx *fixture) counted(provider, outcome string, want float64) {
+	fx.t.Helper()
+	fx.until("an attempt was counted as "+outcome, func() bool {
+		return valueOf(fx.worker.metrics.attempts.WithLabelValues("acme", provider, outcome)) == want && valueOf(fx.worker.metrics.waiting) == 0
 	})
 }
 
@@ -213,17 +213,17 @@ func valueOf(m prometheus.Metric) float64 {
 }
 
 // queue returns what a user's phone shows and is owed.
-func (w *world) queue(user string) (q *pb.PushQueue) {
-	w.t.Helper()
-	who := entity.UserCaller(w.tenant, user, "")
-	if err := w.host.WithView(who, func(v *entity.View) { q = entity.TableBy[pb.PushQueueKey]().Edit(v, pb.PushQueueKey{Device: "phone"}) }); err != nil {
-		w.t.Fatal(err)
+func (fx *fixture) queue(user string) (q *pb.PushQueue) {
+	fx.t.Helper()
+	who := entity.UserCaller(fx.tenant, user, "")
+	if err := fx.host.WithView(who, func(v *entity.View) { q = entity.TableBy[pb.PushQueueKey]().Edit(v, pb.PushQueueKey{Device: "phone"}) }); err != nil {
+		fx.t.Fatal(err)
 	}
 	return q
 }
 
-// A service stands for a provider. Each request waits until the test answers it.
-type service struct {
+// A fakeProvider stands for a provider. Each request waits until the test answers it.
+type fakeProvider struct {
 	*httptest.Server
 	t        testing.TB
 	requests chan *request
@@ -235,9 +235,9 @@ type request struct {
 	answer chan func(http.ResponseWriter)
 }
 
-// newService speaks HTTP/2 over TLS if it is secure.
-func newService(t testing.TB, secure bool) *service {
-	s := &service{t: t, requests: make(chan *request, 1000)}
+// newFakeProvider speaks HTTP/2 over TLS if it is secure.
+func newFakeProvider(t testing.TB, secure bool) *fakeProvider {
+	s := &fakeProvider{t: t, requests: make(chan *request, 1000)}
 	s.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // A short body fails the test that reads it.
 		got := &request{r, body, make(chan func(http.ResponseWriter), 1)}
@@ -258,11 +258,11 @@ func newService(t testing.TB, secure bool) *service {
 }
 
 // trusted makes a Worker accept the certificate of the service.
-func (s *service) trusted(w *Worker) {
+func (s *fakeProvider) trusted(w *Worker) {
 	w.net.any.TLSClientConfig.RootCAs = s.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs
 }
 
-func (s *service) next() *request {
+func (s *fakeProvider) next() *request {
 	s.t.Helper()
 	return wait(s.t, s.requests)
 }

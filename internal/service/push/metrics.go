@@ -9,16 +9,16 @@ import (
 	"kith/actors/pb"
 )
 
-// How an attempt has ended, as a label of the metrics. Those without a response have the labels of outbound.Explain, and are retried.
+// How an attempt has ended, as a label of the metrics. Those without a response have the labels of outbound.Classify, and are retried.
 const (
 	accepted     = "accepted"     // 2xx
 	gone         = "gone"         // the provider does not know the token, which is then deleted
 	refused      = "refused"      // 3xx or 4xx: the notification is dropped
 	unconfigured = "unconfigured" // the tenant no longer has the provider: it is dropped
 	throttled    = "throttled"    // 429: it is retried, not before Retry-After
-	broken       = "broken"       // 5xx: the same
+	serverError  = "broken"       // 5xx: the same
 	unauthorized = "unauthorized" // the provider does not accept the tenant's key: it is retried
-	crowded      = "crowded"      // not tried, because too many were waiting: it is retried
+	overloaded   = "crowded"      // not tried, because too many were waiting: it is retried
 	interrupted  = "interrupted"  // the server was shutting down: it is retried
 )
 
@@ -28,7 +28,7 @@ type metrics struct {
 	took           prometheus.Histogram
 	waiting        prometheus.Gauge
 	slowed, unread prometheus.Counter
-	glances        prometheus.Counter
+	summaries      prometheus.Counter
 }
 
 func newMetrics(r prometheus.Registerer) (*metrics, error) {
@@ -51,11 +51,11 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 		unread: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "kith_push_unread_total", Help: "Times that a conversation or a receiver could not be asked what to push.",
 		}),
-		glances: prometheus.NewCounter(prometheus.CounterOpts{
+		summaries: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "kith_push_glances_total", Help: "Conversations whose unread messages were counted for a badge.",
 		}),
 	}
-	return m, errors.Join(r.Register(m.attempts), r.Register(m.took), r.Register(m.waiting), r.Register(m.slowed), r.Register(m.unread), r.Register(m.glances), r.Register(m.givenUp))
+	return m, errors.Join(r.Register(m.attempts), r.Register(m.took), r.Register(m.waiting), r.Register(m.slowed), r.Register(m.unread), r.Register(m.summaries), r.Register(m.givenUp))
 }
 
 func (m *metrics) count(t *tenant, p pb.PushAddress_Provider, outcome string) {

@@ -16,122 +16,122 @@ import (
 const (
 	// maxInFlight bounds the attempts of all tenants.
 	maxInFlight = 384
-	// maxPerLane bounds those at one provider of a tenant. 64: one that answers in 50 ms gets 1,280 a second.
-	maxPerLane = 64
+	// maxPerPool bounds those at one provider of a tenant. 64: one that answers in 50 ms gets 1,280 a second.
+	maxPerPool = 64
 	// maxToBrowsers bounds those of a tenant at all services of Web Push that are not known.
 	maxToBrowsers = 128
-	// maxProbes bounds those at a provider that is new or does not answer, and maxDoubtful those at all such of a tenant.
+	// maxProbes bounds those at a provider that is new or does not answer, and maxUnproven those at all such of a tenant.
 	maxProbes   = 2
-	maxDoubtful = 16
-	// maxDoubtfulOfOne bounds those of them that are for the devices of one person.
-	maxDoubtfulOfOne = 2
-	// promptWithin is the time in which a provider that is well answers.
-	promptWithin = 3 * time.Second
-	// maxLapses is after how many attempts in a row that were not answered in that time a provider is doubted again.
-	maxLapses = 3
+	maxUnproven = 16
+	// maxUnprovenPerUser bounds those of them that are for the devices of one person.
+	maxUnprovenPerUser = 2
+	// responsiveWithin is the time in which a provider that is well answers.
+	responsiveWithin = 3 * time.Second
+	// maxTimeouts is after how many attempts in a row that were not answered in that time a provider is doubted again.
+	maxTimeouts = 3
 
-	// maxCouriers bounds the devices that wait here, each with a goroutine; maxWaitingPerLane bounds those of one
-	// provider, and maxDoubters those of a tenant whose providers are doubtful. The timers of the others bring them again.
-	maxCouriers       = 16 << 10
-	maxWaitingPerLane = 4 << 10
-	maxDoubters       = 1 << 10
-	// roomTimeout bounds the wait for room. With attemptTimeout it is shorter than the time until the first reminder.
-	roomTimeout = 15 * time.Second
-	// maxIdleLanes is about the number of providers of which it is remembered that they answer.
-	maxIdleLanes = 4 << 10
+	// maxSenders bounds the devices that wait here, each with a goroutine; maxWaitingPerPool bounds those of one
+	// provider, and maxUnprovenSenders those of a tenant whose providers are doubtful. The timers of the others bring them again.
+	maxSenders         = 16 << 10
+	maxWaitingPerPool  = 4 << 10
+	maxUnprovenSenders = 1 << 10
+	// slotTimeout bounds the wait for room. With attemptTimeout it is shorter than the time until the first reminder.
+	slotTimeout = 15 * time.Second
+	// maxIdlePools is about the number of providers of which it is remembered that they answer.
+	maxIdlePools = 4 << 10
 )
 
-// A lane is one provider of a tenant; for Web Push, one host.
-type lane struct {
-	key           laneKey
-	slots, probes slots
+// A providerPool is one provider of a tenant; for Web Push, one host.
+type providerPool struct {
+	key           poolKey
+	slots, probes semaphore
 
 	// Worker.mu guards these.
-	couriers int
-	prompt   bool // one of its last attempts was answered in time
-	lapses   int  // attempts since then
-	failing  bool // the log says so
+	senders    int
+	responsive bool // one of its last attempts was answered in time
+	timeouts   int  // attempts since then
+	failing    bool // the log says so
 }
 
-type laneKey struct {
+type poolKey struct {
 	tenant   entity.Tenant
 	provider pb.PushAddress_Provider
 	service  string
 }
 
-// edge is the domain of the service of Microsoft Edge. Its many hosts are one lane, or users could make up lanes that are known.
-const edge = ".notify.windows.com"
+// edgeDomain is the domain of the service of Microsoft Edge. Its many hosts are one lane, or users could make up lanes that are known.
+const edgeDomain = ".notify.windows.com"
 
-func laneOf(t entity.Tenant, to *pb.PushTarget) laneKey {
-	if strings.HasSuffix(to.Service, edge) {
-		return laneKey{t, to.Provider, edge}
+func poolKeyOf(t entity.Tenant, to *pb.PushTarget) poolKey {
+	if strings.HasSuffix(to.Service, edgeDomain) {
+		return poolKey{t, to.Provider, edgeDomain}
 	}
-	return laneKey{t, to.Provider, to.Service}
+	return poolKey{t, to.Provider, to.Service}
 }
 
 // isKnown reports whether the operator or a maker of browsers runs the provider, so that no user can make it slow.
-func (k laneKey) isKnown() bool {
-	return k.provider != pb.PushAddress_WEB_PUSH || slices.Contains([]string{"fcm.googleapis.com", "updates.push.services.mozilla.com", "web.push.apple.com", edge}, k.service)
+func (k poolKey) isKnown() bool {
+	return k.provider != pb.PushAddress_WEB_PUSH || slices.Contains([]string{"fcm.googleapis.com", "updates.push.services.mozilla.com", "web.push.apple.com", edgeDomain}, k.service)
 }
 
-// slots has an element for each place that is taken.
-type slots chan struct{}
+// semaphore has an element for each place that is taken.
+type semaphore chan struct{}
 
-// A receiver is a person for whom couriers are at work.
-type receiver struct {
-	couriers int // Worker.mu guards it
-	doubtful slots
+// A recipient is a person for whom couriers are at work.
+type recipient struct {
+	senders  int // Worker.mu guards it
+	unproven semaphore
 }
 
 // enter counts a new courier, or reports that too many wait. w.mu is held.
-func (w *Worker) enter(c *courier, key laneKey) bool {
-	l := w.lanes[key]
-	if l == nil {
-		l = &lane{key: key, slots: make(slots, maxPerLane), probes: make(slots, maxProbes)}
+func (w *Worker) enter(s *sender, key poolKey) bool {
+	pool := w.pools[key]
+	if pool == nil {
+		pool = &providerPool{key: key, slots: make(semaphore, maxPerPool), probes: make(semaphore, maxProbes)}
 	}
-	doubts := !l.prompt && !key.isKnown()
-	if len(w.couriers) >= maxCouriers || l.couriers >= maxWaitingPerLane || doubts && c.tenant.doubters >= maxDoubters {
+	doubts := !pool.responsive && !key.isKnown()
+	if len(w.senders) >= maxSenders || pool.senders >= maxWaitingPerPool || doubts && s.tenant.unprovenSenders >= maxUnprovenSenders {
 		return false
 	}
-	w.lanes[key], c.lane, c.doubts = l, l, doubts
-	l.couriers++
-	if c.receiver = c.tenant.receivers[c.user]; c.receiver == nil {
-		c.receiver = &receiver{doubtful: make(slots, maxDoubtfulOfOne)}
-		c.tenant.receivers[c.user] = c.receiver
+	w.pools[key], s.pool, s.unproven = pool, pool, doubts
+	pool.senders++
+	if s.receiver = s.tenant.receivers[s.user]; s.receiver == nil {
+		s.receiver = &recipient{unproven: make(semaphore, maxUnprovenPerUser)}
+		s.tenant.receivers[s.user] = s.receiver
 	}
-	c.receiver.couriers++
-	if c.doubts {
-		c.tenant.doubters++
+	s.receiver.senders++
+	if s.unproven {
+		s.tenant.unprovenSenders++
 	}
 	return true
 }
 
 // leave undoes enter. w.mu is held.
-func (w *Worker) leave(c *courier) {
-	l := c.lane
-	if c.doubts {
-		c.tenant.doubters--
+func (w *Worker) leave(s *sender) {
+	pool := s.pool
+	if s.unproven {
+		s.tenant.unprovenSenders--
 	}
-	if c.receiver.couriers--; c.receiver.couriers == 0 {
-		delete(c.tenant.receivers, c.user)
+	if s.receiver.senders--; s.receiver.senders == 0 {
+		delete(s.tenant.receivers, s.user)
 	}
-	if l.couriers--; l.couriers == 0 && !l.key.isKnown() && (!l.prompt || len(w.lanes) > maxIdleLanes) {
-		delete(w.lanes, l.key)
+	if pool.senders--; pool.senders == 0 && !pool.key.isKnown() && (!pool.responsive || len(w.pools) > maxIdlePools) {
+		delete(w.pools, pool.key)
 	}
 }
 
-// room waits until a courier may make an attempt. If it may, it must call release afterwards. It takes a place in each of these:
+// acquireSlots waits until a courier may make an attempt. If it may, it must call release afterwards. It takes a place in each of these:
 //
 //	                   ┌─ prompt ───────────────▶ the tenant's browsers ─┐
 //	the lane's slots ──┤                                                 ├──▶ inFlight
 //	                   └─ doubted ─▶ its probes ─▶ the tenant's doubtful ┘
 //
 // Before a probe it takes one of its receiver's places. A known provider needs no place of the tenant or the receiver.
-func (w *Worker) room(c *courier) (release func(), ok bool) {
-	ctx, cancel := context.WithTimeout(w.crew.Working(), roomTimeout)
+func (w *Worker) acquireSlots(s *sender) (release func(), ok bool) {
+	ctx, cancel := context.WithTimeout(w.group.Context(), slotTimeout)
 	defer cancel()
-	var taken []slots
-	take := func(s slots) bool {
+	var taken []semaphore
+	take := func(s semaphore) bool {
 		select {
 		case s <- struct{}{}:
 			taken = append(taken, s)
@@ -145,59 +145,59 @@ func (w *Worker) room(c *courier) (release func(), ok bool) {
 			<-s
 		}
 	}
-	if !take(c.lane.slots) {
+	if !take(s.pool.slots) {
 		return nil, false
 	}
-	shared := c.tenant.browsers
-	if !w.isPrompt(c.lane) {
-		if !c.lane.key.isKnown() && !take(c.receiver.doubtful) || !take(c.lane.probes) {
+	shared := s.tenant.browsers
+	if !w.isResponsive(s.pool) {
+		if !s.pool.key.isKnown() && !take(s.receiver.unproven) || !take(s.pool.probes) {
 			release()
 			return nil, false
 		}
-		if w.isPrompt(c.lane) { // An earlier probe has shown it, so all who wait behind this one go on together.
+		if w.isResponsive(s.pool) { // An earlier probe has shown it, so all who wait behind this one go on together.
 			for _, s := range taken[1:] {
 				<-s
 			}
 			taken = taken[:1]
 		} else {
-			shared = c.tenant.doubtful
+			shared = s.tenant.unproven
 		}
 	}
-	if (c.lane.key.isKnown() || take(shared)) && take(w.inFlight) {
+	if (s.pool.key.isKnown() || take(shared)) && take(w.inFlight) {
 		return release, true
 	}
 	release()
 	return nil, false
 }
 
-func (w *Worker) isPrompt(l *lane) bool {
+func (w *Worker) isResponsive(pool *providerPool) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return l.prompt
+	return pool.responsive
 }
 
-// learn notes how a provider has answered. It logs when one that the operator has configured begins to fail, and when it
+// updateHealth notes how a provider has answered. It logs when one that the operator has configured begins to fail, and when it
 // works again. The others are only counted, because users could fill the log.
-func (w *Worker) learn(c *courier, a answer, took time.Duration) {
+func (w *Worker) updateHealth(s *sender, a sendResult, took time.Duration) {
 	if a.dead && a.status == 0 {
 		return // It was not asked.
 	}
-	l := c.lane
+	pool := s.pool
 	w.mu.Lock()
-	was := l.failing
-	if l.lapses++; a.status != 0 && took <= promptWithin {
-		l.prompt, l.lapses = true, 0
+	was := pool.failing
+	if pool.timeouts++; a.status != 0 && took <= responsiveWithin {
+		pool.responsive, pool.timeouts = true, 0
 	}
-	l.prompt = l.prompt && l.lapses < maxLapses
-	l.failing = a.retry || was && a.outcome != accepted
-	is := l.failing
+	pool.responsive = pool.responsive && pool.timeouts < maxTimeouts
+	pool.failing = a.retry || was && a.outcome != accepted
+	is := pool.failing
 	w.mu.Unlock()
 	switch {
-	case was == is || l.key.provider == pb.PushAddress_WEB_PUSH:
+	case was == is || pool.key.provider == pb.PushAddress_WEB_PUSH:
 	case is:
-		w.deps.Log.Warn("a provider of notifications fails; they are retried", "tenant", c.tenant.name, "provider", label(l.key.provider),
+		w.deps.Log.Warn("a provider of notifications fails; they are retried", "tenant", s.tenant.name, "provider", label(pool.key.provider),
 			"outcome", a.outcome, "status", a.status, "error", a.err)
 	default:
-		w.deps.Log.Info("a provider of notifications works again", "tenant", c.tenant.name, "provider", label(l.key.provider))
+		w.deps.Log.Info("a provider of notifications works again", "tenant", s.tenant.name, "provider", label(pool.key.provider))
 	}
 }

@@ -20,33 +20,33 @@ const (
 	show = "show"
 	// timeToLive is how long a provider keeps a notification for a device that is off. 28 d: the most that FCM allows.
 	timeToLive = 28 * 24 * time.Hour
-	// maxAnswerBytes bounds what is read of a response. An access token has at most 2 KB.
-	maxAnswerBytes = 16 << 10
+	// maxResponseBytes bounds what is read of a response. An access token has at most 2 KB.
+	maxResponseBytes = 16 << 10
 )
 
 // A provider passes notifications on to devices.
 type provider interface {
-	send(ctx context.Context, p *parcel) answer
+	send(ctx context.Context, p *payload) sendResult
 }
 
-// A parcel is a notification that is ready to be sent.
-type parcel struct {
+// A payload is a notification that is ready to be sent.
+type payload struct {
 	*pb.ComposePushResponse
-	errand  errand
+	target  deviceKey
 	tenant  string
 	text    []byte // the notification as JSON
 	counted bool   // its badge is known
 }
 
-func (p *parcel) shows() bool { return p.Notification.Type == show }
+func (p *payload) shows() bool { return p.Notification.Type == show }
 
-// life is how long its provider is to keep it.
-func (p *parcel) life() time.Duration {
+// ttl is how long its provider is to keep it.
+func (p *payload) ttl() time.Duration {
 	return cmp.Or(time.Duration(p.LifeSeconds)*time.Second, timeToLive)
 }
 
-// An answer is how an attempt has ended.
-type answer struct {
+// An sendResult is how an attempt has ended.
+type sendResult struct {
 	outcome      string
 	status       int    // 0: there was no response
 	body         []byte // it may repeat the token
@@ -56,7 +56,7 @@ type answer struct {
 }
 
 // providers reads the keys of the providers that are configured. An error begins with a setting.
-func (c Config) providers(net *network) (map[pb.PushAddress_Provider]provider, error) {
+func (c Config) providers(net *httpClient) (map[pb.PushAddress_Provider]provider, error) {
 	all := map[pb.PushAddress_Provider]provider{
 		pb.PushAddress_WEB_PUSH: &webPush{net: net, private: c.InsecureEndpoints, contact: cmp.Or(c.Contact, noContact)},
 	}
@@ -77,50 +77,50 @@ func (c Config) providers(net *network) (map[pb.PushAddress_Provider]provider, e
 	return all, nil
 }
 
-// A network makes the requests of all providers.
-type network struct {
+// A httpClient makes the requests of all providers.
+type httpClient struct {
 	public, any *http.Transport
 	agent       string
 	now         func() time.Time
 }
 
-func newNetwork(deps Deps) *network {
-	n := &network{outbound.NewTransport(false), outbound.NewTransport(true), "kith/" + deps.Version, deps.Now}
-	n.public.MaxIdleConnsPerHost, n.any.MaxIdleConnsPerHost = maxPerLane, maxPerLane
-	n.public.DialContext = dialer(n.public.DialContext).paced(time.Now)
+func newHTTPClient(deps Deps) *httpClient {
+	c := &httpClient{outbound.NewTransport(false), outbound.NewTransport(true), "kith/" + deps.Version, deps.Now}
+	c.public.MaxIdleConnsPerHost, c.any.MaxIdleConnsPerHost = maxPerPool, maxPerPool
+	c.public.DialContext = dialer(c.public.DialContext).rateLimited(time.Now)
 	// Only the operator's providers get HTTP/2. A transport does not bound its idle connections, and users can name any number of hosts.
-	n.any.ForceAttemptHTTP2 = true
+	c.any.ForceAttemptHTTP2 = true
 	// Without pings, requests would go on waiting at a connection that has died unnoticed.
-	n.any.HTTP2 = &http.HTTP2Config{SendPingTimeout: attemptTimeout, PingTimeout: attemptTimeout}
-	return n
+	c.any.HTTP2 = &http.HTTP2Config{SendPingTimeout: attemptTimeout, PingTimeout: attemptTimeout}
+	return c
 }
 
-func (n *network) close() {
-	n.public.CloseIdleConnections()
-	n.any.CloseIdleConnections()
+func (c *httpClient) close() {
+	c.public.CloseIdleConnections()
+	c.any.CloseIdleConnections()
 }
 
 // post makes one request, and judges its status as most providers mean it. With private it may go to any address.
-func (n *network) post(ctx context.Context, private bool, url string, header http.Header, body []byte) answer {
+func (c *httpClient) post(ctx context.Context, private bool, url string, header http.Header, body []byte) sendResult {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
-		return answer{outcome: gone, dead: true} // The token is a part of the URL.
+		return sendResult{outcome: gone, dead: true} // The token is a part of the URL.
 	}
 	req.Header = header
-	header.Set("User-Agent", n.agent)
-	transport := n.public
+	header.Set("User-Agent", c.agent)
+	transport := c.public
 	if private {
-		transport = n.any
+		transport = c.any
 	}
 	resp, err := transport.RoundTrip(req)
 	if err != nil {
-		a := answer{retry: true}
-		a.outcome, a.err = outbound.Explain(err)
+		a := sendResult{retry: true}
+		a.outcome, a.err = outbound.Classify(err)
 		return a
 	}
-	a := answer{status: resp.StatusCode}
-	a.body, _ = io.ReadAll(io.LimitReader(resp.Body, maxAnswerBytes)) // The status decides.
-	_ = resp.Body.Close()                                             // At worst the connection is lost.
+	a := sendResult{status: resp.StatusCode}
+	a.body, _ = io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes)) // The status decides.
+	_ = resp.Body.Close()                                               // At worst the connection is lost.
 	switch {
 	case a.status >= 200 && a.status <= 299:
 		a.outcome = accepted
@@ -129,47 +129,47 @@ func (n *network) post(ctx context.Context, private bool, url string, header htt
 	case a.status >= 300 && a.status <= 499:
 		a.outcome = refused
 	default:
-		a.outcome, a.retry = broken, true
+		a.outcome, a.retry = serverError, true
 	}
-	a.afterSeconds = uint32(outbound.RetryAfter(resp.Header, n.now(), math.MaxUint32*time.Second) / time.Second)
+	a.afterSeconds = uint32(outbound.RetryAfter(resp.Header, c.now(), math.MaxUint32*time.Second) / time.Second)
 	return a
 }
 
 // asGone says that the provider does not know the token.
-func (a answer) asGone() answer {
+func (a sendResult) asGone() sendResult {
 	a.outcome, a.dead, a.retry = gone, true, false
 	return a
 }
 
 // asUnauthorized says that the operator has to mend something, after which the notification is still wanted.
-func (a answer) asUnauthorized() answer {
+func (a sendResult) asUnauthorized() sendResult {
 	a.outcome, a.retry, a.err = unauthorized, true, errors.New("the provider does not accept the key or the settings")
 	return a
 }
 
 // failed is the answer for a request that could not be made.
-func failed(err error) answer { return answer{outcome: broken, retry: true, err: err} }
+func failed(err error) sendResult { return sendResult{outcome: serverError, retry: true, err: err} }
 
 // A credential is a token with which the server proves to a provider who it is. One attempt gets it, while the others wait.
 type credential struct {
-	turn  slots // guards the fields below
+	turn  semaphore // guards the fields below
 	token string
 	since time.Time
-	life  time.Duration
+	ttl   time.Duration
 }
 
-func newCredential() *credential { return &credential{turn: make(slots, 1)} }
+func newCredential() *credential { return &credential{turn: make(semaphore, 1)} }
 
 // get returns the token, or an empty one and why there is none.
-func (c *credential) get(ctx context.Context, now time.Time, renew func() (string, time.Duration, answer)) (token string, failure answer) {
+func (c *credential) get(ctx context.Context, now time.Time, renew func() (string, time.Duration, sendResult)) (token string, failure sendResult) {
 	select {
 	case c.turn <- struct{}{}:
 		defer func() { <-c.turn }()
 	case <-ctx.Done():
-		return "", answer{outcome: outbound.Late, retry: true}
+		return "", sendResult{outcome: outbound.Timeout, retry: true}
 	}
-	if c.token == "" || now.Sub(c.since).Abs() >= c.life {
-		c.token, c.life, failure = renew()
+	if c.token == "" || now.Sub(c.since).Abs() >= c.ttl {
+		c.token, c.ttl, failure = renew()
 		c.since = now
 	}
 	return c.token, failure

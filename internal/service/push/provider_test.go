@@ -46,18 +46,18 @@ func shownJSON(id, seq uint64, body string, badge int) string {
 // The formats are those of firebase.google.com/docs/reference/fcm/rest/v1/projects.messages, and of
 // developers.google.com/identity/protocols/oauth2/service-account.
 func TestFCMGetsItsPublishedFormat(t *testing.T) {
-	s := newService(t, true)
+	s := newFakeProvider(t, true)
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	must(t, err)
 	account, err := json.Marshal(serviceAccount{"acme-1", "key-1", inPEM(t, key), "push@acme-1.example", s.URL + "/token"})
 	must(t, err)
-	w := newWorld(t, Config{FCM: FCM{KeyFile: inFile(t, string(account))}}, func(w *Worker) {
+	fx := newFixture(t, Config{FCM: FCM{KeyFile: inFile(t, string(account))}}, func(w *Worker) {
 		s.trusted(w)
 		w.byName["acme"].providers[pb.PushAddress_FCM].(*fcm).url = s.URL
 	})
-	w.register("bob", &pb.PushAddress{Provider: pb.PushAddress_FCM, Token: "bob:APA91"})
-	id := w.direct("bob")
-	seq := w.say(id, "Lunch?")
+	fx.register("bob", &pb.PushAddress{Provider: pb.PushAddress_FCM, Token: "bob:APA91"})
+	id := fx.direct("bob")
+	seq := fx.say(id, "Lunch?")
 
 	form, err := url.ParseQuery(string(s.next().reply(http.StatusOK, `{"access_token":"ya29.x","expires_in":3599,"token_type":"Bearer"}`).body))
 	must(t, err)
@@ -83,36 +83,36 @@ func TestFCMGetsItsPublishedFormat(t *testing.T) {
 	wantJSON(t, r.body, fmt.Sprintf(`{"message":{"token":"bob:APA91","data":{"kith":%q},"android":{"priority":"HIGH","ttl":"2419200s","collapse_key":%q}}}`,
 		shownJSON(id, seq, "Lunch?", 1), sent.Message.Android.Key))
 
-	w.say(id, "the access token is used again")
+	fx.say(id, "the access token is used again")
 	s.next().reply(http.StatusNotFound, `{"error":{"code":404,"status":"NOT_FOUND","details":[
 		{"@type":"type.googleapis.com/google.firebase.fcm.v1.FcmError","errorCode":"UNREGISTERED"}]}}`).wantHeader(t, "Authorization", "Bearer ya29.x")
-	if w.counted("fcm", gone, 1); w.registered("bob") {
+	if fx.counted("fcm", gone, 1); fx.registered("bob") {
 		t.Error("a token that is unregistered was kept")
 	}
 
-	w.register("cat", &pb.PushAddress{Provider: pb.PushAddress_FCM, Token: "cat:APA91"})
-	w.say(w.direct("cat"), "the project is wrong")
+	fx.register("cat", &pb.PushAddress{Provider: pb.PushAddress_FCM, Token: "cat:APA91"})
+	fx.say(fx.direct("cat"), "the project is wrong")
 	s.next().reply(http.StatusNotFound, `{"error":{"code":404,"status":"NOT_FOUND","message":"cat:APA91"}}`, "Retry-After", "3600")
-	if w.counted("fcm", unauthorized, 1); !w.registered("cat") {
+	if fx.counted("fcm", unauthorized, 1); !fx.registered("cat") {
 		t.Error("a wrong project has ended a token")
 	}
-	if log := w.logged.String(); !strings.Contains(log, "a provider of notifications fails") || strings.Contains(log, "APA91") {
+	if log := fx.logged.String(); !strings.Contains(log, "a provider of notifications fails") || strings.Contains(log, "APA91") {
 		t.Errorf("the log is %q, want a warning without a token", log)
 	}
 }
 
 // The format is that of developer.apple.com/documentation/usernotifications/sending-notification-requests-to-apns.
 func TestAPNsGetsItsPublishedFormat(t *testing.T) {
-	s := newService(t, true)
+	s := newFakeProvider(t, true)
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
-	w := newWorld(t, Config{APNs: APNs{KeyFile: inFile(t, inPEM(t, key)), KeyID: "ABC123DEFG", TeamID: "DEF123GHIJ", Topic: "example.acme"}}, func(w *Worker) {
+	fx := newFixture(t, Config{APNs: APNs{KeyFile: inFile(t, inPEM(t, key)), KeyID: "ABC123DEFG", TeamID: "DEF123GHIJ", Topic: "example.acme"}}, func(w *Worker) {
 		s.trusted(w)
 		w.byName["acme"].providers[pb.PushAddress_APNS].(*apns).url = s.URL
 	})
-	w.register("bob", &pb.PushAddress{Provider: pb.PushAddress_APNS, Token: "00FC13AD"})
-	id := w.direct("bob")
-	seq := w.say(id, "Lunch?")
+	fx.register("bob", &pb.PushAddress{Provider: pb.PushAddress_APNS, Token: "00FC13AD"})
+	id := fx.direct("bob")
+	seq := fx.say(id, "Lunch?")
 
 	r := s.next().reply(http.StatusOK, "")
 	if r.ProtoMajor != 2 || r.URL.Path != "/3/device/00fc13ad" || r.Header.Get("apns-collapse-id") == "" || r.Header.Get("apns-expiration") == "" {
@@ -129,27 +129,27 @@ func TestAPNsGetsItsPublishedFormat(t *testing.T) {
 	wantJSON(t, r.body, fmt.Sprintf(`{"aps":{"alert":{"title":"ann","body":"Lunch?"},"badge":1,"sound":"default","thread-id":"c:%d"},"kith":%s}`,
 		id, shownJSON(id, seq, "Lunch?", 1)))
 
-	w.call("ann", &pb.RevokeRequest{ConversationId: id, Seq: seq})
+	fx.call("ann", &pb.RevokeRequest{ConversationId: id, Seq: seq})
 	back := s.next().reply(http.StatusGone, `{"reason":"Unregistered","timestamp":1767225600000}`)
 	back.wantHeader(t, "apns-collapse-id", r.Header.Get("apns-collapse-id"))
 	back.wantHeader(t, "authorization", r.Header.Get("authorization"))
 	wantJSON(t, back.body, fmt.Sprintf(`{
 		"aps":{"alert":{"body":%[3]q},"badge":0,"thread-id":"c:%[1]d","content-available":1,"interruption-level":"passive"},
 		"kith":{"type":"take_back","tag":"c:%[1]d","conversation_id":%[1]d,"seq":%[2]d,"body":%[3]q}}`, id, seq, "This message was deleted."))
-	if w.counted("apns", gone, 1); w.registered("bob") {
+	if fx.counted("apns", gone, 1); fx.registered("bob") {
 		t.Error("a token that is unregistered was kept")
 	}
 }
 
 func TestAWebhookGetsSignedNotificationsWithTheBadgeOfAllDialogs(t *testing.T) {
-	s, secret := newService(t, false), "whsec_"+strings.Repeat("c2VjcmV0", 6)
-	w := newWorld(t, Config{Webhook: Webhook{URL: s.URL, Secret: secret, InsecureHTTP: true, InsecurePrivateAddresses: true}}, nil)
-	id, muted, other := w.direct("bob"), w.group("bob"), w.group("bob")
-	w.call("bob", &pb.SetMutedRequest{ConversationId: muted, Until: 1 << 50})
-	w.say(muted, "not counted")
-	w.say(other, "counted")
-	w.register("bob", &pb.PushAddress{Provider: pb.PushAddress_WEBHOOK, Token: "huawei:1"})
-	seq := w.say(id, "Lunch?")
+	s, secret := newFakeProvider(t, false), "whsec_"+strings.Repeat("c2VjcmV0", 6)
+	fx := newFixture(t, Config{Webhook: Webhook{URL: s.URL, Secret: secret, InsecureHTTP: true, InsecurePrivateAddresses: true}}, nil)
+	id, muted, other := fx.direct("bob"), fx.group("bob"), fx.group("bob")
+	fx.call("bob", &pb.SetMutedRequest{ConversationId: muted, Until: 1 << 50})
+	fx.say(muted, "not counted")
+	fx.say(other, "counted")
+	fx.register("bob", &pb.PushAddress{Provider: pb.PushAddress_WEBHOOK, Token: "huawei:1"})
+	seq := fx.say(id, "Lunch?")
 
 	r := s.next().reply(http.StatusGone, "")
 	verifier, err := signer.NewWebhook(secret)
@@ -163,7 +163,7 @@ func TestAWebhookGetsSignedNotificationsWithTheBadgeOfAllDialogs(t *testing.T) {
 		t.Errorf("type = %q, want push.show", got.Type)
 	}
 	wantJSON(t, got.Data, `{"tenant":"acme","user_id":"bob","device_id":"phone","token":"huawei:1","notification":`+shownJSON(id, seq, "Lunch?", 2)+`}`)
-	if w.counted("webhook", gone, 1); w.registered("bob") {
+	if fx.counted("webhook", gone, 1); fx.registered("bob") {
 		t.Error("a token that is gone was kept")
 	}
 }

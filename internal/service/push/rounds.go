@@ -14,17 +14,17 @@ import (
 const (
 	// maxRounds is the number of conversations whose members are asked at one time. Most of a round is the wait for a commit.
 	maxRounds = 32
-	// hurryAbove is the number of waiting events from which on rounds begin at once, so that the follower does not fall behind.
-	hurryAbove = entity.MaxConcurrentEvents / 2
+	// flushThreshold is the number of waiting events from which on rounds begin at once, so that the follower does not fall behind.
+	flushThreshold = entity.MaxConcurrentEvents / 2
 	// youngPart is the part of the wait that a message has at least: one that is younger is left for the next round.
 	youngPart = 3
 	// overloadPause is the time until a round is repeated that the server had no room for.
 	overloadPause = time.Second
 )
 
-// A line has the events of one entity that wait for a round, in their order. Worker.mu guards it. It always
+// A eventQueue has the events of one entity that wait for a round, in their order. Worker.mu guards it. It always
 // waits for its timer, or is in Worker.ready, or has a round in progress.
-type line struct {
+type eventQueue struct {
 	ref    entity.Ref
 	wait   time.Duration
 	events []event
@@ -35,11 +35,11 @@ type line struct {
 }
 
 type event struct {
-	seq  uint64
-	sent bool // it is a new message
-	came time.Time
-	done func(error)
-	era  uint64 // Worker.era when it came
+	seq       uint64
+	sent      bool // it is a new message
+	arrivedAt time.Time
+	done      func(error)
+	epoch     uint64 // Worker.era when it came
 }
 
 // Wants implements host.Consumer. The host leaves out the tenants in which nobody has ever had a token.
@@ -54,33 +54,33 @@ func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l, waits := w.lines[e.Ref]
+	q, waits := w.queues[e.Ref]
 	if !waits {
-		l = &line{ref: e.Ref}
+		q = &eventQueue{ref: e.Ref}
 		if t := w.tenants[e.Ref.Tenant]; t != nil && e.Ref.Kind == pb.Kind_CONVERSATION {
-			l.wait = t.wait
+			q.wait = t.wait
 		}
-		w.lines[e.Ref] = l
+		w.queues[e.Ref] = q
 	}
-	l.events = append(l.events, event{e.Seq, e.Type == w.sentType, time.Now(), done, w.era.Load()})
+	q.events = append(q.events, event{e.Seq, e.Type == w.sentType, time.Now(), done, w.epoch.Load()})
 	w.events++
 	if !waits {
-		w.schedule(l, l.wait)
+		w.schedule(q, q.wait)
 	}
 }
 
 // Yield drops the events that wait, because another node leads now and handles them.
-func (w *Worker) Yield() { w.era.Add(1) }
+func (w *Worker) Yield() { w.epoch.Add(1) }
 
 // schedule lets the next round of a line begin after a time. w.mu is held.
-func (w *Worker) schedule(l *line, after time.Duration) {
-	if after <= 0 || w.events > hurryAbove {
+func (w *Worker) schedule(q *eventQueue, after time.Duration) {
+	if after <= 0 || w.events > flushThreshold {
 		after = 0
 	}
 	time.AfterFunc(after, func() {
 		select {
-		case w.ready <- l:
-		case <-w.crew.Working().Done():
+		case w.ready <- q:
+		case <-w.group.Context().Done():
 		}
 	})
 }
@@ -88,63 +88,63 @@ func (w *Worker) schedule(l *line, after time.Duration) {
 func (w *Worker) runRounds() {
 	for {
 		select {
-		case <-w.crew.Working().Done():
+		case <-w.group.Context().Done():
 			return
-		case l := <-w.ready:
-			w.round(l)
+		case q := <-w.ready:
+			w.round(q)
 		}
 	}
 }
 
 // round handles the events of a line that have waited long enough.
-func (w *Worker) round(l *line) {
-	events := w.ripe(l)
-	err := w.crew.Try(func() error {
-		own := slices.DeleteFunc(slices.Clone(events), func(e event) bool { return e.era != w.era.Load() })
+func (w *Worker) round(q *eventQueue) {
+	events := w.dueEvents(q)
+	err := w.group.Try(func() error {
+		own := slices.DeleteFunc(slices.Clone(events), func(e event) bool { return e.epoch != w.epoch.Load() })
 		switch {
 		case len(own) == 0:
 			return nil
-		case l.ref.Kind == pb.Kind_USER:
-			return w.sendDue(l.ref)
+		case q.ref.Kind == pb.Kind_USER:
+			return w.sendDue(q.ref)
 		}
-		return w.tellMembers(l, newsOf(own))
+		return w.tellMembers(q, newsOf(own))
 	})
 	if transient(err) {
-		l.again = len(events)
-		time.AfterFunc(overloadPause, func() { w.ended(l, 0) })
+		q.again = len(events)
+		time.AfterFunc(overloadPause, func() { w.completeEvents(q, 0) })
 		return
 	}
-	l.again, l.cursor = 0, 0
+	q.again, q.cursor = 0, 0
 	if err != nil {
 		w.metrics.unread.Inc()
 	}
 	for _, e := range events {
 		e.done(nil)
 	}
-	w.ended(l, len(events))
+	w.completeEvents(q, len(events))
 }
 
-// ripe returns the first event of a line, and those after it that are old enough.
-func (w *Worker) ripe(l *line) []event {
+// dueEvents returns the first event of a line, and those after it that are old enough.
+func (w *Worker) dueEvents(q *eventQueue) []event {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	n, now := max(1, l.again), time.Now()
-	for l.again == 0 && n < len(l.events) && (now.Sub(l.events[n].came) >= l.wait/youngPart || w.events > hurryAbove) {
+	n, now := max(1, q.again), time.Now()
+	for q.again == 0 && n < len(q.events) && (now.Sub(q.events[n].arrivedAt) >= q.wait/youngPart || w.events > flushThreshold) {
 		n++
 	}
-	return l.events[:n:n]
+	return q.events[:n:n]
 }
 
-// ended removes the first events of a line.
-func (w *Worker) ended(l *line, events int) {
+// completeEvents removes the first events of a line.
+func (w *Worker) completeEvents(q *eventQueue, events int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.events -= events
-	if l.events = slices.Delete(l.events, 0, events); len(l.events) == 0 {
-		delete(w.lines, l.ref)
+	if q.events = slices.Delete(q.events, 0, events); len(q.events) == 0 {
+		delete(w.queues, q.ref)
 		return
 	}
-	w.schedule(l, l.wait)
+	w.schedule(q, q.wait)
 }
 
 func transient(err error) bool {
@@ -168,16 +168,16 @@ func newsOf(events []event) *pb.PushNews {
 }
 
 // tellMembers lets each member whom news may concern note what their devices are owed.
-func (w *Worker) tellMembers(l *line, news *pb.PushNews) error {
-	for of := l.ref; ; {
-		page, err := await[*pb.PushReceiversResponse](w, w.start(of.Tenant, "", &pb.PushReceiversRequest{ConversationId: of.ID, News: news, Cursor: l.cursor}))
+func (w *Worker) tellMembers(q *eventQueue, news *pb.PushNews) error {
+	for of := q.ref; ; {
+		page, err := await[*pb.PushReceiversResponse](w, w.start(of.Tenant, "", &pb.PushReceiversRequest{ConversationId: of.ID, News: news, Cursor: q.cursor}))
 		if err != nil {
 			return err
 		}
 		if err := w.tellPage(of, news, page.UserIds); err != nil {
 			return err
 		}
-		if l.cursor = page.Cursor; l.cursor == 0 {
+		if q.cursor = page.Cursor; q.cursor == 0 {
 			return nil
 		}
 	}

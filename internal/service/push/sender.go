@@ -13,20 +13,20 @@ import (
 // attemptTimeout bounds an attempt, with the request for an access token if it needs one.
 const attemptTimeout = 10 * time.Second
 
-// An errand is a device that is owed something.
-type errand struct {
+// An deviceKey is a device that is owed something.
+type deviceKey struct {
 	tenant       entity.Tenant
 	user, device string
 }
 
-// A courier sends what one device is owed, one notification after the other, so that none overtakes its taking back.
-type courier struct {
-	errand
+// A sender sends what one device is owed, one notification after the other, so that none overtakes its taking back.
+type sender struct {
+	deviceKey
 	tenant   *tenant
-	lane     *lane
-	receiver *receiver
-	doubts   bool           // it is counted in tenant.doubters
-	again    *pb.PushTarget // more was owed while it worked; Worker.mu guards it
+	pool     *providerPool
+	receiver *recipient
+	unproven bool           // it is counted in tenant.doubters
+	pending  *pb.PushTarget // more was owed while it worked; Worker.mu guards it
 }
 
 // dispatch starts a courier for each device that has none.
@@ -34,85 +34,85 @@ func (w *Worker) dispatch(t entity.Tenant, user string, due []*pb.PushTarget) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, target := range due {
-		w.hire(errand{t, user, target.DeviceId}, target)
+		w.startSender(deviceKey{t, user, target.DeviceId}, target)
 	}
 }
 
-// hire starts a courier, or tells the one that the device has to go on. w.mu is held.
-func (w *Worker) hire(e errand, target *pb.PushTarget) {
-	if c := w.couriers[e]; c != nil {
-		c.again = target
+// startSender starts a courier, or tells the one that the device has to go on. w.mu is held.
+func (w *Worker) startSender(e deviceKey, target *pb.PushTarget) {
+	if s := w.senders[e]; s != nil {
+		s.pending = target
 		return
 	}
-	c := &courier{errand: e, tenant: w.tenants[e.tenant]}
+	s := &sender{deviceKey: e, tenant: w.tenants[e.tenant]}
 	switch {
-	case c.tenant == nil || w.crew.Working().Err() != nil:
-	case !w.enter(c, laneOf(e.tenant, target)):
-		w.metrics.count(c.tenant, target.Provider, crowded)
+	case s.tenant == nil || w.group.Context().Err() != nil:
+	case !w.enter(s, poolKeyOf(e.tenant, target)):
+		w.metrics.count(s.tenant, target.Provider, overloaded)
 	default:
-		w.couriers[e] = c
+		w.senders[e] = s
 		w.metrics.waiting.Inc()
-		w.crew.Go(func() { w.run(c) }) // It ends when nothing is due, or with Stop.
+		w.group.Go(func() { w.run(s) }) // It ends when nothing is due, or with Stop.
 	}
 }
 
-func (w *Worker) run(c *courier) {
-	defer w.dismiss(c)
-	for w.crew.Working().Err() == nil {
-		release, ok := w.room(c)
+func (w *Worker) run(s *sender) {
+	defer w.removeSender(s)
+	for w.group.Context().Err() == nil {
+		release, ok := w.acquireSlots(s)
 		if !ok {
-			w.metrics.count(c.tenant, c.lane.key.provider, crowded)
+			w.metrics.count(s.tenant, s.pool.key.provider, overloaded)
 			return
 		}
 		var report *pb.SettlePushRequest
-		if w.crew.Try(func() error { report = w.attempt(c); return nil }) != nil {
+		if w.group.Try(func() error { report = w.attempt(s); return nil }) != nil {
 			w.metrics.unread.Inc()
 		}
 		release()
 		if report == nil {
 			return
 		}
-		if settled, err := await[*pb.SettlePushResponse](w, w.start(c.errand.tenant, c.user, report)); err != nil || !settled.More {
+		if settled, err := await[*pb.SettlePushResponse](w, w.start(s.deviceKey.tenant, s.user, report)); err != nil || !settled.More {
 			return
 		}
 	}
 }
 
-func (w *Worker) dismiss(c *courier) {
+func (w *Worker) removeSender(s *sender) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.leave(c)
-	delete(w.couriers, c.errand)
+	w.leave(s)
+	delete(w.senders, s.deviceKey)
 	w.metrics.waiting.Dec()
-	if c.again != nil {
-		w.hire(c.errand, c.again)
+	if s.pending != nil {
+		w.startSender(s.deviceKey, s.pending)
 	}
 }
 
 // attempt has the next notification composed, and sends it. It returns what the receiver has to record, or nil.
-func (w *Worker) attempt(c *courier) *pb.SettlePushRequest {
-	composed, err := await[*pb.ComposePushResponse](w, w.start(c.errand.tenant, c.user, &pb.ComposePushRequest{DeviceId: c.device}))
+func (w *Worker) attempt(s *sender) *pb.SettlePushRequest {
+	composed, err := await[*pb.ComposePushResponse](w, w.start(s.deviceKey.tenant, s.user, &pb.ComposePushRequest{DeviceId: s.device}))
 	if err != nil {
 		w.metrics.unread.Inc()
 	}
 	if composed.GetNotice() == nil {
 		return nil
 	}
-	if to := composed.Target; c.lane.key != laneOf(c.errand.tenant, to) {
+	if to := composed.Target; s.pool.key != poolKeyOf(s.deviceKey.tenant, to) {
 		// The device has another token now. Its provider must not use the room of this one, or spoil its name.
-		w.dispatch(c.errand.tenant, c.user, []*pb.PushTarget{to})
+		w.dispatch(s.deviceKey.tenant, s.user, []*pb.PushTarget{to})
 		return nil
 	}
-	report := &pb.SettlePushRequest{DeviceId: c.device, Notice: composed.Notice, TokenTurn: composed.TokenTurn}
+	report := &pb.SettlePushRequest{DeviceId: s.device, Notice: composed.Notice, TokenTurn: composed.TokenTurn}
 	if composed.Notification == nil {
 		return report
 	}
 	kind := composed.Address.Provider
-	a := answer{outcome: unconfigured}
-	if to := c.tenant.providers[kind]; to != nil {
-		a = w.send(c, to, w.pack(c, composed))
+	a := sendResult{outcome: unconfigured}
+	if to := s.tenant.providers[kind]; to != nil {
+		a = w.send(s, to, w.buildPayload(s, composed))
 	}
-	w.metrics.count(c.tenant, kind, a.outcome)
+	w.metrics.count(s.tenant, kind, a.outcome)
 	switch {
 	case a.outcome == interrupted:
 		return nil
@@ -130,17 +130,17 @@ func (w *Worker) attempt(c *courier) *pb.SettlePushRequest {
 	return report
 }
 
-// pack translates a notification, and adds the badge: the number that the app itself shows.
-func (w *Worker) pack(c *courier, composed *pb.ComposePushResponse) *parcel {
+// buildPayload translates a notification, and adds the badge: the number that the app itself shows.
+func (w *Worker) buildPayload(s *sender, composed *pb.ComposePushResponse) *payload {
 	n, phrase := composed.Notification, composed.Phrase
-	if translate := w.words[composed.Language]; translate != nil && phrase != "" {
+	if translate := w.translators[composed.Language]; translate != nil && phrase != "" {
 		phrase = translate(phrase)
 	}
 	n.Body += phrase
 	var counted bool
-	n.Badge, counted = w.badgeOf(c.errand)
+	n.Badge, counted = w.badgeOf(s.deviceKey)
 	text, _ := compact(n) // It has only strings and numbers.
-	return &parcel{ComposePushResponse: composed, tenant: c.tenant.name, errand: c.errand, text: text, counted: counted}
+	return &payload{ComposePushResponse: composed, tenant: s.tenant.name, target: s.deviceKey, text: text, counted: counted}
 }
 
 // compact returns JSON in which "<" takes one byte and not six, or a text full of them would be too long for the providers.
@@ -152,15 +152,15 @@ func compact(v any) ([]byte, error) {
 	return bytes.TrimSpace(text.Bytes()), err
 }
 
-func (w *Worker) send(c *courier, to provider, p *parcel) answer {
-	ctx, cancel := context.WithTimeout(w.crew.Finishing(), w.attemptFor)
+func (w *Worker) send(s *sender, to provider, p *payload) sendResult {
+	ctx, cancel := context.WithTimeout(w.group.GraceContext(), w.attemptTimeout)
 	defer cancel()
 	begun := time.Now()
 	a := to.send(ctx, p)
-	if a.status == 0 && w.crew.Finishing().Err() != nil {
-		return answer{outcome: interrupted}
+	if a.status == 0 && w.group.GraceContext().Err() != nil {
+		return sendResult{outcome: interrupted}
 	}
 	w.metrics.took.Observe(time.Since(begun).Seconds())
-	w.learn(c, a, time.Since(begun))
+	w.updateHealth(s, a, time.Since(begun))
 	return a
 }

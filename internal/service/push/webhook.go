@@ -15,14 +15,14 @@ import (
 
 // webhook sends to a server of the tenant, in the format of Standard Webhooks. It answers 410 for a token that is dead.
 type webhook struct {
-	net  *network
+	net  *httpClient
 	hook outbound.Webhook
 }
 
-func (w *webhook) send(ctx context.Context, p *parcel) answer {
+func (w *webhook) send(ctx context.Context, p *payload) sendResult {
 	now := w.net.now()
 	data := map[string]any{
-		"tenant": p.tenant, "user_id": p.errand.user, "device_id": p.errand.device, "token": p.Address.Token, "notification": json.RawMessage(p.text),
+		"tenant": p.tenant, "user_id": p.target.user, "device_id": p.target.device, "token": p.Address.Token, "notification": json.RawMessage(p.text),
 	}
 	body, err := json.Marshal(map[string]any{"type": "push." + p.Notification.Type, "timestamp": now.UTC().Truncate(time.Millisecond), "data": data})
 	if err = cmp.Or(err, processors.PushWebhook.Admit(data), processors.PushWebhook.Admit(p.Notification)); err != nil {
@@ -43,8 +43,8 @@ func (w *webhook) send(ctx context.Context, p *parcel) answer {
 }
 
 // deliveryID is the same in each attempt at the same notification.
-func deliveryID(p *parcel) string {
+func deliveryID(p *payload) string {
 	const idBytes = 16
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %s %d %d", p.errand.device, p.CollapseKey, p.Notification.Type, p.Notification.Seq, p.Notice.OwedAt))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %s %d %d", p.target.device, p.CollapseKey, p.Notification.Type, p.Notification.Seq, p.Notice.OwedAt))
 	return fmt.Sprintf("push_%x", sum[:idBytes])
 }

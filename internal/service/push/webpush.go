@@ -28,8 +28,8 @@ import (
 )
 
 const (
-	// vapidLife is how long a signature is valid; RFC 8292 allows a day. It is used for the first half of that.
-	vapidLife = 12 * time.Hour
+	// vapidTTL is how long a signature is valid; RFC 8292 allows a day. It is used for the first half of that.
+	vapidTTL = 12 * time.Hour
 	// maxSignatures bounds the services for which a signature is kept.
 	maxSignatures = 256
 	// recordBytes is the size of the one record that a message has (RFC 8291).
@@ -41,7 +41,7 @@ const (
 
 // webPush sends to browsers: RFC 8030, encrypted by RFC 8291, signed by RFC 8292.
 type webPush struct {
-	net     *network
+	net     *httpClient
 	private bool
 	contact string
 	key     *ecdsa.PrivateKey // set by Serve
@@ -51,10 +51,10 @@ type webPush struct {
 	signedAt   time.Time
 }
 
-func (w *webPush) send(ctx context.Context, p *parcel) answer {
+func (w *webPush) send(ctx context.Context, p *payload) sendResult {
 	endpoint, err := url.Parse(p.Address.Token)
 	if err != nil || endpoint.Scheme != "https" && !w.private {
-		return answer{}.asGone()
+		return sendResult{}.asGone()
 	}
 	authorization, err := w.authorization(endpoint)
 	if err != nil {
@@ -70,12 +70,12 @@ func (w *webPush) send(ctx context.Context, p *parcel) answer {
 	}
 	header := http.Header{
 		"Authorization": {authorization}, "Content-Encoding": {"aes128gcm"}, "Content-Type": {"application/octet-stream"},
-		"Ttl": {strconv.Itoa(int(p.life() / time.Second))}, "Topic": {p.CollapseKey}, "Urgency": {urgency},
+		"Ttl": {strconv.Itoa(int(p.ttl() / time.Second))}, "Topic": {p.CollapseKey}, "Urgency": {urgency},
 	}
 	if err := processors.WebPush.Admit(header); err != nil {
 		return failed(err)
 	}
-	if !laneOf(0, &pb.PushTarget{Provider: pb.PushAddress_WEB_PUSH, Service: strings.ToLower(endpoint.Host)}).isKnown() {
+	if !poolKeyOf(0, &pb.PushTarget{Provider: pb.PushAddress_WEB_PUSH, Service: strings.ToLower(endpoint.Host)}).isKnown() {
 		ctx = context.WithValue(ctx, unknownService{}, true)
 	}
 	a := w.net.post(ctx, w.private, p.Address.Token, header, body)
@@ -99,13 +99,13 @@ func (w *webPush) authorization(endpoint *url.URL) (string, error) {
 	now := w.net.now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.signatures == nil || len(w.signatures) >= maxSignatures || now.Sub(w.signedAt).Abs() > vapidLife/2 {
+	if w.signatures == nil || len(w.signatures) >= maxSignatures || now.Sub(w.signedAt).Abs() > vapidTTL/2 {
 		w.signatures, w.signedAt = map[string]string{}, now
 	}
 	if known, ok := w.signatures[origin]; ok {
 		return known, nil
 	}
-	signed, err := jwt.NewWithClaims(jwt.SigningMethodES256, jwt.MapClaims{"aud": origin, "exp": now.Add(vapidLife).Unix(), "sub": w.contact}).SignedString(w.key)
+	signed, err := jwt.NewWithClaims(jwt.SigningMethodES256, jwt.MapClaims{"aud": origin, "exp": now.Add(vapidTTL).Unix(), "sub": w.contact}).SignedString(w.key)
 	point, pointErr := w.key.PublicKey.Bytes()
 	if err = errors.Join(err, pointErr); err != nil {
 		return "", err

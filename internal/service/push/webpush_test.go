@@ -41,8 +41,8 @@ func subscription(endpoint string) *pb.PushAddress {
 	return &pb.PushAddress{Provider: pb.PushAddress_WEB_PUSH, Token: endpoint, P256Dh: browserPublic, Auth: browserAuth}
 }
 
-// opened decrypts a request as a browser does.
-func (r *request) opened(t testing.TB) []byte {
+// decrypt decrypts a request as a browser does.
+func (r *request) decrypt(t testing.TB) []byte {
 	t.Helper()
 	salt, point, sealed := r.body[:16], r.body[21:86], r.body[86:]
 	own, err := ecdh.P256().NewPrivateKey(decoded(t, browserPrivate))
@@ -70,7 +70,7 @@ func (r *request) opened(t testing.TB) []byte {
 func (r *request) want(t testing.TB, kind, body string) *request {
 	t.Helper()
 	var n pb.PushNotification
-	must(t, json.Unmarshal(r.opened(t), &n))
+	must(t, json.Unmarshal(r.decrypt(t), &n))
 	if n.Type != kind || n.Body != body {
 		t.Fatalf("the notification is %s %q, want %s %q", n.Type, n.Body, kind, body)
 	}
@@ -90,21 +90,21 @@ func TestEncryptionGivesTheExampleOfRFC8291(t *testing.T) {
 }
 
 func TestABrowserIsNotifiedAndTheNotificationIsTakenBack(t *testing.T) {
-	s := newService(t, true)
-	w := newWorld(t, Config{InsecureEndpoints: true, Contact: "mailto:help@acme.example"}, s.trusted)
-	w.register("bob", subscription(s.URL+"/to/bob"))
-	id := w.direct("bob")
-	seq := w.say(id, "Lunch?")
+	s := newFakeProvider(t, true)
+	fx := newFixture(t, Config{InsecureEndpoints: true, Contact: "mailto:help@acme.example"}, s.trusted)
+	fx.register("bob", subscription(s.URL+"/to/bob"))
+	id := fx.direct("bob")
+	seq := fx.say(id, "Lunch?")
 
 	shown := s.next().reply(http.StatusCreated, "")
-	wantJSON(t, shown.opened(t), fmt.Sprintf(`{"type":"show","tag":"c:%d","conversation_id":%[1]d,"seq":%d,"title":"ann","body":"Lunch?","badge":1}`, id, seq))
+	wantJSON(t, shown.decrypt(t), fmt.Sprintf(`{"type":"show","tag":"c:%d","conversation_id":%[1]d,"seq":%d,"title":"ann","body":"Lunch?","badge":1}`, id, seq))
 	shown.wantHeader(t, "Content-Encoding", "aes128gcm")
 	shown.wantHeader(t, "TTL", "2419200")
 	shown.wantHeader(t, "Urgency", "high")
 	if topic := shown.Header.Get("Topic"); topic == "" || len(topic) > 32 || strings.Contains(topic, fmt.Sprint(id)) {
 		t.Errorf("Topic = %q, want up to 32 characters that do not name the conversation", topic)
 	}
-	key := w.call("bob", &pb.GetPushRequest{}).(*pb.GetPushResponse).VapidKey
+	key := fx.call("bob", &pb.GetPushRequest{}).(*pb.GetPushResponse).VapidKey
 	token, ok := strings.CutSuffix(strings.TrimPrefix(shown.Header.Get("Authorization"), "vapid t="), ", k="+key)
 	if !ok {
 		t.Fatalf("Authorization = %q, want the key %s", shown.Header.Get("Authorization"), key)
@@ -118,38 +118,38 @@ func TestABrowserIsNotifiedAndTheNotificationIsTakenBack(t *testing.T) {
 		t.Errorf("the signature ends at %v, want within a day", ends)
 	}
 
-	w.call("bob", &pb.SetPushSettingsRequest{Settings: &pb.PushSettings{Language: "ru"}})
-	w.call("ann", &pb.RevokeRequest{ConversationId: id, Seq: seq})
+	fx.call("bob", &pb.SetPushSettingsRequest{Settings: &pb.PushSettings{Language: "ru"}})
+	fx.call("ann", &pb.RevokeRequest{ConversationId: id, Seq: seq})
 	back := s.next().reply(http.StatusCreated, "")
-	wantJSON(t, back.opened(t), fmt.Sprintf(`{"type":"take_back","tag":"c:%d","conversation_id":%[1]d,"seq":%d,"body":"Это сообщение удалено."}`, id, seq))
+	wantJSON(t, back.decrypt(t), fmt.Sprintf(`{"type":"take_back","tag":"c:%d","conversation_id":%[1]d,"seq":%d,"body":"Это сообщение удалено."}`, id, seq))
 	back.wantHeader(t, "Topic", shown.Header.Get("Topic"))
-	w.counted("web_push", accepted, 2)
+	fx.counted("web_push", accepted, 2)
 }
 
 func TestTheLongestNotificationFitsIntoFourKilobytes(t *testing.T) {
-	s := newService(t, false)
-	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
-	w.register("bob", subscription(s.URL))
-	id := w.group("bob")
+	s := newFakeProvider(t, false)
+	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
+	fx.register("bob", subscription(s.URL))
+	id := fx.group("bob")
 	long := strings.Repeat("<", 64) // JSON needs six bytes for it.
-	w.call("ann", &pb.ChangeGroupRequest{ConversationId: id, Name: &long})
-	w.call("ann", &pb.ChangeProfileRequest{FirstName: &long, LastName: &long})
-	w.say(id, strings.Repeat("<", 4000))
+	fx.call("ann", &pb.ChangeGroupRequest{ConversationId: id, Name: &long})
+	fx.call("ann", &pb.ChangeProfileRequest{FirstName: &long, LastName: &long})
+	fx.say(id, strings.Repeat("<", 4000))
 	r := s.next().reply(http.StatusCreated, "")
-	quoted, err := compact(string(r.opened(t))) // As FCM has it. APNs has it twice.
+	quoted, err := compact(string(r.decrypt(t))) // As FCM has it. APNs has it twice.
 	if must(t, err); max(len(r.body), 2*len(quoted)) > 3500 {
 		t.Errorf("it has %d bytes, and %d in a string; want room for the rest of a request", len(r.body), len(quoted))
 	}
 }
 
 func TestAnEndpointThatLeadsInwardIsNeverDialled(t *testing.T) {
-	s := newService(t, true)
-	w := newWorld(t, Config{}, nil)
+	s := newFakeProvider(t, true)
+	fx := newFixture(t, Config{}, nil)
 	for i, host := range []string{"127.0.0.1", "localhost", "[::ffff:127.0.0.1]"} {
 		user := fmt.Sprint("user", i)
-		w.register(user, subscription(strings.Replace(s.URL, "127.0.0.1", host, 1)+"/admin"))
-		w.say(w.direct(user), "hello")
-		if w.counted("web_push", "not_public", float64(i+1)); w.registered(user) {
+		fx.register(user, subscription(strings.Replace(s.URL, "127.0.0.1", host, 1)+"/admin"))
+		fx.say(fx.direct(user), "hello")
+		if fx.counted("web_push", "not_public", float64(i+1)); fx.registered(user) {
 			t.Errorf("the endpoint at %s is still registered", host)
 		}
 	}
@@ -157,32 +157,32 @@ func TestAnEndpointThatLeadsInwardIsNeverDialled(t *testing.T) {
 
 // A transport closes its surplus idle connections only if they speak HTTP/1.1, and users can name any number of hosts.
 func TestEndpointsThatUsersChooseGetNoConnectionsOfHTTP2(t *testing.T) {
-	s := newService(t, true)
-	w := newWorld(t, Config{}, func(w *Worker) {
+	s := newFakeProvider(t, true)
+	fx := newFixture(t, Config{}, func(w *Worker) {
 		s.trusted(w)
 		w.net.public.DialContext, w.net.public.TLSClientConfig.RootCAs = w.net.any.DialContext, w.net.any.TLSClientConfig.RootCAs
 	})
-	w.register("bob", subscription(s.URL+"/bob"))
-	w.say(w.direct("bob"), "hello")
+	fx.register("bob", subscription(s.URL+"/bob"))
+	fx.say(fx.direct("bob"), "hello")
 	if r := s.next().reply(201, ""); r.ProtoMajor != 1 {
 		t.Errorf("the request is %s, want HTTP/1.1", r.Proto)
 	}
 }
 
 func TestUnknownServicesGetFewNewConnections(t *testing.T) {
-	s, still := newService(t, true), time.Now()
-	w := newWorld(t, Config{}, func(w *Worker) {
+	s, still := newFakeProvider(t, true), time.Now()
+	fx := newFixture(t, Config{}, func(w *Worker) {
 		s.trusted(w)
-		dial := dialer(w.net.any.DialContext).paced(func() time.Time { return still })
+		dial := dialer(w.net.any.DialContext).rateLimited(func() time.Time { return still })
 		w.net.public.DialContext, w.net.public.TLSClientConfig.RootCAs = dial, w.net.any.TLSClientConfig.RootCAs
-		for range dialsAtOnce - 1 {
+		for range dialBurst - 1 {
 			_, _ = dial(context.WithValue(t.Context(), unknownService{}, true), "no network", "") // It only counts.
 		}
 	})
-	w.register("bob", subscription(s.URL+"/bob"))
-	w.say(w.direct("bob"), "hello")
+	fx.register("bob", subscription(s.URL+"/bob"))
+	fx.say(fx.direct("bob"), "hello")
 	s.next().reply(201, "")
-	w.register("cy", subscription(newService(t, true).URL+"/cy"))
-	w.say(w.direct("cy"), "hello")
-	w.counted("web_push", "unreachable", 1)
+	fx.register("cy", subscription(newFakeProvider(t, true).URL+"/cy"))
+	fx.say(fx.direct("cy"), "hello")
+	fx.counted("web_push", "unreachable", 1)
 }

@@ -20,8 +20,8 @@ import (
 	"kith/internal/workgroup"
 )
 
-// Follower is the name under which a Worker follows the journal.
-const Follower = "push"
+// ConsumerName is the name under which a Worker follows the journal.
+const ConsumerName = "push"
 
 const (
 	// MaxConnections is the maximum number of connections that a Worker has open: those in use, and the idle ones of
@@ -52,52 +52,52 @@ type Node interface {
 
 // A Worker sends the notifications of all tenants. It implements host.Consumer. Events wait until Serve is called.
 type Worker struct {
-	deps        Deps
-	net         *network
-	metrics     *metrics
-	byName      map[string]*tenant
-	words       map[string]func(string) string // by language
-	sentType    uint32                         // the number of MessageSent
-	givenUpType uint32                         // and that of PushGivenUp
-	badges      badges
-	node        Node // set by Serve
-	inFlight    slots
-	ready       chan *line // lines whose round can begin; each has an event, so there is always room
-	attemptFor  time.Duration
+	deps           Deps
+	net            *httpClient
+	metrics        *metrics
+	byName         map[string]*tenant
+	translators    map[string]func(string) string // by language
+	sentType       uint32                         // the number of MessageSent
+	givenUpType    uint32                         // and that of PushGivenUp
+	badges         badgeCache
+	node           Node // set by Serve
+	inFlight       semaphore
+	ready          chan *eventQueue // lines whose round can begin; each has an event, so there is always room
+	attemptTimeout time.Duration
 
-	crew *workgroup.Crew
+	group *workgroup.Group
 
-	era atomic.Uint64 // counts the calls of Yield
+	epoch atomic.Uint64 // counts the calls of Yield
 
-	mu       sync.Mutex // guards the fields below
-	tenants  map[entity.Tenant]*tenant
-	lines    map[entity.Ref]*line
-	events   int // in all lines
-	couriers map[errand]*courier
-	lanes    map[laneKey]*lane
+	mu      sync.Mutex // guards the fields below
+	tenants map[entity.Tenant]*tenant
+	queues  map[entity.Ref]*eventQueue
+	events  int // in all lines
+	senders map[deviceKey]*sender
+	pools   map[poolKey]*providerPool
 }
 
 // A tenant has what the Worker knows of one.
 type tenant struct {
-	name      string
-	wait      time.Duration
-	providers map[pb.PushAddress_Provider]provider
-	web       *webPush
-	browsers  slots // attempts at services of Web Push that answer
-	doubtful  slots // attempts at providers that are new or do not answer
-	doubters  int   // couriers that wait for these; Worker.mu guards it
+	name            string
+	wait            time.Duration
+	providers       map[pb.PushAddress_Provider]provider
+	web             *webPush
+	browsers        semaphore // attempts at services of Web Push that answer
+	unproven        semaphore // attempts at providers that are new or do not answer
+	unprovenSenders int       // couriers that wait for these; Worker.mu guards it
 
-	receivers map[string]*receiver // by user id; Worker.mu guards it
+	receivers map[string]*recipient // by user id; Worker.mu guards it
 }
 
 // New reads the keys of the providers.
 func New(deps Deps) (*Worker, error) {
 	w := &Worker{
-		deps: deps, net: newNetwork(deps), byName: map[string]*tenant{}, attemptFor: attemptTimeout,
-		words:    map[string]func(string) string{"ru": legal.Words("ru"), "zh": legal.Words("zh")},
-		sentType: numberOf(&pb.MessageSent{}), givenUpType: numberOf(&pb.PushGivenUp{}),
-		inFlight: make(slots, maxInFlight), ready: make(chan *line, entity.MaxConcurrentEvents),
-		lines: map[entity.Ref]*line{}, couriers: map[errand]*courier{}, lanes: map[laneKey]*lane{},
+		deps: deps, net: newHTTPClient(deps), byName: map[string]*tenant{}, attemptTimeout: attemptTimeout,
+		translators: map[string]func(string) string{"ru": legal.Words("ru"), "zh": legal.Words("zh")},
+		sentType:    numberOf(&pb.MessageSent{}), givenUpType: numberOf(&pb.PushGivenUp{}),
+		inFlight: make(semaphore, maxInFlight), ready: make(chan *eventQueue, entity.MaxConcurrentEvents),
+		queues: map[entity.Ref]*eventQueue{}, senders: map[deviceKey]*sender{}, pools: map[poolKey]*providerPool{},
 	}
 	for name, c := range deps.Tenants {
 		providers, err := c.providers(w.net)
@@ -106,7 +106,7 @@ func New(deps Deps) (*Worker, error) {
 		}
 		w.byName[name] = &tenant{
 			name: name, wait: cmp.Or(c.Wait, defaultWait), providers: providers, web: providers[pb.PushAddress_WEB_PUSH].(*webPush),
-			browsers: make(slots, maxToBrowsers), doubtful: make(slots, maxDoubtful), receivers: map[string]*receiver{},
+			browsers: make(semaphore, maxToBrowsers), unproven: make(semaphore, maxUnproven), receivers: map[string]*recipient{},
 		}
 	}
 	var err error
@@ -116,7 +116,7 @@ func New(deps Deps) (*Worker, error) {
 			w.metrics.attempts.WithLabelValues(t.name, label(kind), accepted)
 		}
 	}
-	w.crew = workgroup.New(deps.Log)
+	w.group = workgroup.New(deps.Log)
 	return w, err
 }
 
@@ -136,14 +136,14 @@ func (w *Worker) Serve(node Node) {
 	w.node, w.tenants = node, tenants
 	w.mu.Unlock()
 	for range maxRounds {
-		w.crew.Go(w.runRounds)
+		w.group.Go(w.runRounds)
 	}
-	w.crew.Go(w.ageBadges)
+	w.group.Go(w.ageBadges)
 }
 
 // Stop ends all work. Events that wait are not reported as done, so they come again after the next start.
 func (w *Worker) Stop(ctx context.Context) {
-	w.crew.Stop(ctx, stopGrace)
+	w.group.Stop(ctx, stopGrace)
 	w.net.close()
 }
 
@@ -158,5 +158,5 @@ func (w *Worker) start(t entity.Tenant, user string, req proto.Message) invoke.F
 
 // await returns the reply of a call.
 func await[Resp proto.Message](w *Worker, call invoke.Future) (Resp, error) {
-	return invoke.Await[Resp](w.crew.Finishing(), call)
+	return invoke.Await[Resp](w.group.GraceContext(), call)
 }

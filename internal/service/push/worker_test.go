@@ -13,8 +13,8 @@ import (
 )
 
 func TestEachAnswerOfAServiceHasItsOutcome(t *testing.T) {
-	s := newService(t, false)
-	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
+	s := newFakeProvider(t, false)
+	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	counts := map[string]float64{}
 	for _, c := range []struct {
 		status      int
@@ -30,19 +30,19 @@ func TestEachAnswerOfAServiceHasItsOutcome(t *testing.T) {
 		{401, "600", unauthorized, true, 600 * time.Second, 600 * time.Second},
 		{429, "600", throttled, true, 600 * time.Second, 600 * time.Second},
 		{429, "99999999999999999999", throttled, true, time.Hour, time.Hour},
-		{503, time.Now().Add(30 * time.Minute).UTC().Format(http.TimeFormat), broken, true, 20 * time.Minute, 30 * time.Minute},
+		{503, time.Now().Add(30 * time.Minute).UTC().Format(http.TimeFormat), serverError, true, 20 * time.Minute, 30 * time.Minute},
 	} {
 		user := fmt.Sprintf("user%d-%d", c.status, len(c.retryAfter))
-		w.register(user, subscription(s.URL+"/secret/"+user))
-		w.say(w.direct(user), "hello")
+		fx.register(user, subscription(s.URL+"/secret/"+user))
+		fx.say(fx.direct(user), "hello")
 		before := time.Now().Add(-time.Minute) // The server has a clock of its own.
 		s.next().reply(c.status, "", "Retry-After", c.retryAfter, "Location", s.URL+"/elsewhere")
 		counts[c.outcome]++
-		w.counted("web_push", c.outcome, counts[c.outcome])
-		if got := w.registered(user); got != c.kept {
+		fx.counted("web_push", c.outcome, counts[c.outcome])
+		if got := fx.registered(user); got != c.kept {
 			t.Errorf("after %d the token is kept: %t, want %t", c.status, got, c.kept)
 		}
-		q := w.queue(user)
+		q := fx.queue(user)
 		if owed := len(q.Notices) > 0; owed != (c.most > 0) {
 			t.Errorf("after %d the notification is owed: %t, want %t", c.status, owed, !owed)
 		}
@@ -50,35 +50,35 @@ func TestEachAnswerOfAServiceHasItsOutcome(t *testing.T) {
 			t.Errorf("after %d the next attempt is in %v, want %v to %v", c.status, time.Until(at), c.least, c.most)
 		}
 	}
-	if log := w.logged.String(); strings.Contains(log, "secret") || strings.Contains(log, "hello") {
+	if log := fx.logged.String(); strings.Contains(log, "secret") || strings.Contains(log, "hello") {
 		t.Errorf("the log has a token or a text:\n%s", log)
 	}
 }
 
 func TestAServiceThatNeverAnswersIsTriedAgainLater(t *testing.T) {
-	s := newService(t, false)
-	w := newWorld(t, Config{InsecureEndpoints: true}, func(w *Worker) { w.attemptFor = time.Millisecond })
-	w.register("bob", subscription(s.URL))
-	w.say(w.direct("bob"), "hello")
-	w.until("the attempt has failed", func() bool { return w.queue("bob").NotBefore != 0 })
-	if late := valueOf(w.worker.metrics.attempts.WithLabelValues("acme", "web_push", "late")); late == 0 || len(w.queue("bob").Notices) != 1 {
-		t.Errorf("%v attempts were late and the queue is %v, want one that is still owed", late, w.queue("bob"))
+	s := newFakeProvider(t, false)
+	fx := newFixture(t, Config{InsecureEndpoints: true}, func(w *Worker) { w.attemptTimeout = time.Millisecond })
+	fx.register("bob", subscription(s.URL))
+	fx.say(fx.direct("bob"), "hello")
+	fx.until("the attempt has failed", func() bool { return fx.queue("bob").NotBefore != 0 })
+	if late := valueOf(fx.worker.metrics.attempts.WithLabelValues("acme", "web_push", "late")); late == 0 || len(fx.queue("bob").Notices) != 1 {
+		t.Errorf("%v attempts were late and the queue is %v, want one that is still owed", late, fx.queue("bob"))
 	}
 }
 
 func TestServicesThatHangDelayNobodyElse(t *testing.T) {
-	well, hanging := newService(t, false), newService(t, false)
-	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
+	well, hanging := newFakeProvider(t, false), newFakeProvider(t, false)
+	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	members := []string{"bob"}
-	for i := range 2 * maxDoubtful {
+	for i := range 2 * maxUnproven {
 		members = append(members, fmt.Sprint("user", i))
-		w.register(members[i+1], subscription(hanging.URL+"/"+members[i+1]))
+		fx.register(members[i+1], subscription(hanging.URL+"/"+members[i+1]))
 	}
-	w.register("bob/tablet", subscription(hanging.URL+"/bob"))
-	w.register("bob", subscription(well.URL))
-	id := w.group(members...)
+	fx.register("bob/tablet", subscription(hanging.URL+"/bob"))
+	fx.register("bob", subscription(well.URL))
+	id := fx.group(members...)
 	for _, text := range []string{"one", "two", "three"} {
-		w.say(id, text)
+		fx.say(id, text)
 		well.next().want(t, show, "ann: "+text).reply(http.StatusCreated, "")
 	}
 	if got := len(hanging.requests); got > maxProbes {
@@ -87,22 +87,22 @@ func TestServicesThatHangDelayNobodyElse(t *testing.T) {
 }
 
 func TestTheEndpointsOfOnePersonLeaveRoomForSmallProviders(t *testing.T) {
-	w := newWorld(t, Config{}, nil).worker
-	tenant, got := w.byName["acme"], make(chan string, maxDoubtful+1)
+	w := newFixture(t, Config{}, nil).worker
+	tenant, got := w.byName["acme"], make(chan string, maxUnproven+1)
 	try := func(user, service string) {
-		c := &courier{errand: errand{user: user}, tenant: tenant}
+		s := &sender{deviceKey: deviceKey{user: user}, tenant: tenant}
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.enter(c, laneKey{provider: pb.PushAddress_WEB_PUSH, service: service})
+		w.enter(s, poolKey{provider: pb.PushAddress_WEB_PUSH, service: service})
 		go func() {
-			w.room(c)
+			w.acquireSlots(s)
 			got <- user
 		}()
 	}
-	for i := range maxDoubtful {
+	for i := range maxUnproven {
 		try("eve", fmt.Sprint(i, ".example"))
 	}
-	for range maxDoubtfulOfOne {
+	for range maxUnprovenPerUser {
 		<-got
 	}
 	time.Sleep(50 * time.Millisecond) // For more of them, if they could.
@@ -112,36 +112,36 @@ func TestTheEndpointsOfOnePersonLeaveRoomForSmallProviders(t *testing.T) {
 }
 
 func TestEndpointsThatHangTakeNoRoomFromKnownProviders(t *testing.T) {
-	w := newWorld(t, Config{}, nil).worker
+	w := newFixture(t, Config{}, nil).worker
 	tenant := w.byName["acme"]
-	for range maxDoubtful {
-		tenant.doubtful <- struct{}{}
+	for range maxUnproven {
+		tenant.unproven <- struct{}{}
 	}
-	for _, key := range []laneKey{{provider: pb.PushAddress_APNS}, {provider: pb.PushAddress_WEB_PUSH, service: "fcm.googleapis.com"}} {
-		c := &courier{tenant: tenant}
+	for _, key := range []poolKey{{provider: pb.PushAddress_APNS}, {provider: pb.PushAddress_WEB_PUSH, service: "fcm.googleapis.com"}} {
+		s := &sender{tenant: tenant}
 		w.mu.Lock()
-		tenant.doubters = maxDoubters
-		entered := w.enter(c, key)
+		tenant.unprovenSenders = maxUnprovenSenders
+		entered := w.enter(s, key)
 		w.mu.Unlock()
 		if !entered {
 			t.Fatalf("%v may not even wait", key)
 		}
-		if _, ok := w.room(c); !ok {
+		if _, ok := w.acquireSlots(s); !ok {
 			t.Errorf("%v gets no room", key)
 		}
-		w.learn(c, answer{status: http.StatusCreated}, 0)
-		for range maxLapses {
-			w.learn(c, answer{}.asGone(), 0) // As for an endpoint that is no URL.
+		w.updateHealth(s, sendResult{status: http.StatusCreated}, 0)
+		for range maxTimeouts {
+			w.updateHealth(s, sendResult{}.asGone(), 0) // As for an endpoint that is no URL.
 		}
-		if !w.isPrompt(c.lane) {
+		if !w.isResponsive(s.pool) {
 			t.Errorf("%v is doubted because of requests that were never made", key)
 		}
 	}
 }
 
 func TestTheHostsOfEdgeAreOneKnownLane(t *testing.T) {
-	lane := func(host string) laneKey {
-		return laneOf(1, &pb.PushTarget{Provider: pb.PushAddress_WEB_PUSH, Service: host})
+	lane := func(host string) poolKey {
+		return poolKeyOf(1, &pb.PushTarget{Provider: pb.PushAddress_WEB_PUSH, Service: host})
 	}
 	if edge := lane("wns2-par02p.notify.windows.com"); !edge.isKnown() || edge != lane("made-up.notify.windows.com") {
 		t.Errorf("the lane of Edge is %v, want one that is known, for all its hosts", edge)
@@ -154,106 +154,106 @@ func TestTheHostsOfEdgeAreOneKnownLane(t *testing.T) {
 }
 
 func TestWhatIsGivenUpIsCounted(t *testing.T) {
-	w := newWorld(t, Config{}, nil)
+	fx := newFixture(t, Config{}, nil)
 	done := make(chan error, 1)
-	w.worker.Handle(entity.JournalEntry{Ref: entity.User(1, "bob"), Seq: 1, Type: numberOf(&pb.PushGivenUp{})}, func(err error) { done <- err })
-	if must(t, wait(t, done)); valueOf(w.worker.metrics.givenUp) != 1 {
-		t.Errorf("%v were counted, want 1", valueOf(w.worker.metrics.givenUp))
+	fx.worker.Handle(entity.JournalEntry{Ref: entity.User(1, "bob"), Seq: 1, Type: numberOf(&pb.PushGivenUp{})}, func(err error) { done <- err })
+	if must(t, wait(t, done)); valueOf(fx.worker.metrics.givenUp) != 1 {
+		t.Errorf("%v were counted, want 1", valueOf(fx.worker.metrics.givenUp))
 	}
 }
 
 func TestSomebodyElsesServerIsNotAskedForEver(t *testing.T) {
-	s := newService(t, false)
-	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
-	w.register("bob", subscription(s.URL))
-	id := w.direct("bob")
+	s := newFakeProvider(t, false)
+	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
+	fx.register("bob", subscription(s.URL))
+	id := fx.direct("bob")
 	for i := range 3 {
-		w.say(id, "hello")
+		fx.say(id, "hello")
 		s.next().reply(http.StatusMethodNotAllowed, "")
-		w.counted("web_push", refused, float64(i+1))
+		fx.counted("web_push", refused, float64(i+1))
 	}
-	if w.registered("bob") {
+	if fx.registered("bob") {
 		t.Error("the token is kept")
 	}
 }
 
 func TestADeviceThatChangesItsServiceLeavesTheLaneOfTheOldOne(t *testing.T) {
-	old, other := newService(t, false), newService(t, false)
-	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
-	w.register("bob", subscription(old.URL))
-	id := w.direct("bob")
-	w.say(id, "first")
+	old, other := newFakeProvider(t, false), newFakeProvider(t, false)
+	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
+	fx.register("bob", subscription(old.URL))
+	id := fx.direct("bob")
+	fx.say(id, "first")
 	first := old.next()
-	w.register("bob", subscription(other.URL))
-	second := w.say(id, "second")
-	w.until("it is owed", func() bool { return w.queue("bob").Notices[0].Through == second })
+	fx.register("bob", subscription(other.URL))
+	second := fx.say(id, "second")
+	fx.until("it is owed", func() bool { return fx.queue("bob").Notices[0].Through == second })
 	first.reply(http.StatusCreated, "")
 	other.next().want(t, show, "second")
-	w.worker.mu.Lock()
-	defer w.worker.mu.Unlock()
-	if got := w.worker.couriers[errand{w.tenant, "bob", "phone"}].lane.key.service; "http://"+got != other.URL {
+	fx.worker.mu.Lock()
+	defer fx.worker.mu.Unlock()
+	if got := fx.worker.senders[deviceKey{fx.tenant, "bob", "phone"}].pool.key.service; "http://"+got != other.URL {
 		t.Errorf("the attempt is in the lane of %s, want %s", got, other.URL)
 	}
 }
 
 func TestABurstBecomesOneNotification(t *testing.T) {
-	s := newService(t, false)
-	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
-	w.register("bob", subscription(s.URL))
-	id := w.direct("bob")
-	w.say(id, "first")
+	s := newFakeProvider(t, false)
+	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
+	fx.register("bob", subscription(s.URL))
+	id := fx.direct("bob")
+	fx.say(id, "first")
 	first, last := s.next(), uint64(0)
 	for i := range 20 {
-		last = w.say(id, fmt.Sprint("number ", i))
+		last = fx.say(id, fmt.Sprint("number ", i))
 	}
-	w.until("all are owed", func() bool { return w.queue("bob").Notices[0].Through == last })
+	fx.until("all are owed", func() bool { return fx.queue("bob").Notices[0].Through == last })
 	first.reply(http.StatusCreated, "")
 	s.next().want(t, show, "number 19").reply(http.StatusCreated, "")
-	w.counted("web_push", accepted, 2)
+	fx.counted("web_push", accepted, 2)
 }
 
 func TestAMessageThatIsRevokedOnItsWayIsTakenBack(t *testing.T) {
-	s := newService(t, false)
-	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
-	w.register("bob", subscription(s.URL))
-	id := w.direct("bob")
-	seq := w.say(id, "oops")
-	onItsWay, turn := s.next(), w.queue("bob").Turns
-	w.call("ann", &pb.RevokeRequest{ConversationId: id, Seq: seq})
-	w.until("bob has heard of it", func() bool { return w.queue("bob").Turns > turn })
+	s := newFakeProvider(t, false)
+	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
+	fx.register("bob", subscription(s.URL))
+	id := fx.direct("bob")
+	seq := fx.say(id, "oops")
+	onItsWay, turn := s.next(), fx.queue("bob").Turns
+	fx.call("ann", &pb.RevokeRequest{ConversationId: id, Seq: seq})
+	fx.until("bob has heard of it", func() bool { return fx.queue("bob").Turns > turn })
 	onItsWay.reply(http.StatusCreated, "")
 	s.next().want(t, "take_back", "This message was deleted.").reply(http.StatusCreated, "")
 }
 
 func TestARestartLosesNoNotificationAndRepeatsNone(t *testing.T) {
-	s := newService(t, false)
-	w := newWorld(t, Config{InsecureEndpoints: true}, nil)
-	w.register("bob", subscription(s.URL))
-	direct, group := w.direct("bob"), w.group("bob")
-	w.say(direct, "before")
+	s := newFakeProvider(t, false)
+	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
+	fx.register("bob", subscription(s.URL))
+	direct, group := fx.direct("bob"), fx.group("bob")
+	fx.say(direct, "before")
 	s.next().want(t, show, "before").reply(http.StatusCreated, "")
-	w.counted("web_push", accepted, 1)
+	fx.counted("web_push", accepted, 1)
 
-	w.worker.Stop(t.Context())
-	w.say(group, "while it stops")
-	w.stop()
-	w.start()
+	fx.worker.Stop(t.Context())
+	fx.say(group, "while it stops")
+	fx.stop()
+	fx.start()
 	s.next().want(t, show, "ann: while it stops").reply(http.StatusCreated, "")
-	w.say(direct, "after")
+	fx.say(direct, "after")
 	s.next().want(t, show, "after").reply(http.StatusCreated, "")
 }
 
 func TestTheWaitLeavesYoungMessagesToTheNextRound(t *testing.T) {
 	w, now := &Worker{}, time.Now()
-	l := &line{wait: 3 * time.Hour, events: []event{
-		{seq: 4, sent: true, came: now.Add(-3 * time.Hour)}, {seq: 5, came: now.Add(-2 * time.Hour)},
-		{seq: 6, sent: true, came: now.Add(-2 * time.Hour)}, {seq: 7, sent: true, came: now},
+	q := &eventQueue{wait: 3 * time.Hour, events: []event{
+		{seq: 4, sent: true, arrivedAt: now.Add(-3 * time.Hour)}, {seq: 5, arrivedAt: now.Add(-2 * time.Hour)},
+		{seq: 6, sent: true, arrivedAt: now.Add(-2 * time.Hour)}, {seq: 7, sent: true, arrivedAt: now},
 	}}
-	if news := newsOf(w.ripe(l)); news.After != 3 || news.Through != 6 || !news.Deleted {
+	if news := newsOf(w.dueEvents(q)); news.After != 3 || news.Through != 6 || !news.Deleted {
 		t.Errorf("the news are %v, want the messages 4 to 6, and a deletion", news)
 	}
-	if w.events = hurryAbove + 1; len(w.ripe(l)) != 4 {
-		t.Errorf("in a hurry %d events are ripe, want all", len(w.ripe(l)))
+	if w.events = flushThreshold + 1; len(w.dueEvents(q)) != 4 {
+		t.Errorf("in a hurry %d events are ripe, want all", len(w.dueEvents(q)))
 	}
 }
 
@@ -262,21 +262,21 @@ func BenchmarkPush(b *testing.B) {
 	const people = 100
 	for _, dialogs := range []int{1, 50} {
 		b.Run(fmt.Sprint("dialogs=", dialogs), func(b *testing.B) {
-			s := newService(b, true)
-			w := newWorld(b, Config{InsecureEndpoints: true}, s.trusted)
+			s := newFakeProvider(b, true)
+			fx := newFixture(b, Config{InsecureEndpoints: true}, s.trusted)
 			var directs []uint64
 			for i := range people {
 				user := fmt.Sprint("user", i)
-				w.register(user, subscription(s.URL+"/"+user))
+				fx.register(user, subscription(s.URL+"/"+user))
 				for j := range dialogs - 1 {
-					w.call(user, &pb.OpenDirectRequest{UserId: fmt.Sprint("other", j)})
+					fx.call(user, &pb.OpenDirectRequest{UserId: fmt.Sprint("other", j)})
 				}
-				directs = append(directs, w.direct(user))
+				directs = append(directs, fx.direct(user))
 			}
 			b.ReportAllocs()
 			before := cpuTime(b)
 			for i := 0; b.Loop(); i++ {
-				w.say(directs[i%people], "hello")
+				fx.say(directs[i%people], "hello")
 				s.next().reply(http.StatusCreated, "")
 			}
 			b.ReportMetric(float64((cpuTime(b)-before).Microseconds())/float64(b.N), "cpu-µs/push")

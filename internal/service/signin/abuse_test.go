@@ -20,19 +20,19 @@ import (
 )
 
 func TestWhoeverReadsTheStoreFindsNothingToSignInWith(t *testing.T) {
-	w := newWorld(t)
-	ann := w.app().signIn(annMail)
+	fx := newFixture(t)
+	ann := fx.app().signIn(annMail)
 	ann.do(&pb.SetPasswordRequest{Password: password})
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annNumber)})
 	open := ann.code(annMail)
 	ann.refused(with(wrong(open)), entity.Denied)
 	secrets := []string{open.Answer, annMail, annNumber[1:], password, ann.tokens.RefreshToken, ann.is.Secret}
 	for _, secret := range secrets {
-		if regexp.MustCompile(`\b` + regexp.QuoteMeta(secret) + `\b`).Match(slices.Concat(w.heard, w.logged.Bytes())) {
+		if regexp.MustCompile(`\b` + regexp.QuoteMeta(secret) + `\b`).Match(slices.Concat(fx.heard, fx.logged.Bytes())) {
 			t.Errorf("an entity or the log was told %s", secret)
 		}
 	}
-	must(t, w.server.Rows().Scan(nil, nil, false, func(key, val []byte) bool {
+	must(t, fx.server.Rows().Scan(nil, nil, false, func(key, val []byte) bool {
 		for _, secret := range secrets {
 			if bytes.Contains(slices.Concat(key, val), []byte(secret)) {
 				t.Errorf("the row %x has %s", key, secret)
@@ -40,20 +40,20 @@ func TestWhoeverReadsTheStoreFindsNothingToSignInWith(t *testing.T) {
 		}
 		return true
 	}))
-	w.tenant.Key = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)) // A backup has all but the key.
-	w.Set(w.tenant)
+	fx.tenant.Key = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)) // A backup has all but the key.
+	fx.Set(fx.tenant)
 	ann.refused(with(open), entity.Invalid)
 	ann.refused(&pb.RefreshRequest{RequestId: "1", RefreshToken: ann.tokens.RefreshToken}, entity.Unauthorized)
-	w.app().signIn(annMail).inside(ann, true)
+	fx.app().signIn(annMail).inside(ann, true)
 }
 
 func TestWhoeverGuessesHasFewTriesAndLocksNobodyOut(t *testing.T) {
-	w := newWorld(t)
-	ann := w.app().signIn(annMail)
+	fx := newFixture(t)
+	ann := fx.app().signIn(annMail)
 	ann.signOut(ann)
-	w.pass(day)
+	fx.advance(day)
 	for i := range 5 {
-		eve := w.stranger(i)
+		eve := fx.stranger(i)
 		p := eve.code(annMail)
 		var all sync.WaitGroup
 		var checked atomic.Int32
@@ -69,38 +69,38 @@ func TestWhoeverGuessesHasFewTriesAndLocksNobodyOut(t *testing.T) {
 		}
 		eve.refused(with(p), entity.Expired)
 	}
-	if !w.stranger(5).do(&pb.SendCodeRequest{To: " ANN@Example.org"}).(*pb.SendCodeResponse).LongCode {
+	if !fx.stranger(5).do(&pb.SendCodeRequest{To: " ANN@Example.org"}).(*pb.SendCodeResponse).LongCode {
 		t.Error("there is a sixth code that can be guessed")
 	}
 	ann.signIn(annMail).list()
-	w.pass(day)
-	w.app().signIn(annMail).inside(ann, true)
+	fx.advance(day)
+	fx.app().signIn(annMail).inside(ann, true)
 }
 
 func TestAFloodEndsBeforeAnythingIsWritten(t *testing.T) {
-	for key, next := range map[string]func(w *world, i int) (*app, string){
-		"codes_per_address":   func(w *world, i int) (*app, string) { return w.app(), fmt.Sprint(i, annMail) },
-		"mail_codes_per_day":  func(w *world, i int) (*app, string) { return w.stranger(i), fmt.Sprint(i, annMail) },
-		"codes_per_prefix":    func(w *world, i int) (*app, string) { return w.stranger(i), fmt.Sprint("+88216000000", i) },
-		"phone_codes_per_day": func(w *world, i int) (*app, string) { return w.stranger(i), fmt.Sprint("+4", i, "000000000") },
+	for key, next := range map[string]func(fx *fixture, i int) (*app, string){
+		"codes_per_address":   func(fx *fixture, i int) (*app, string) { return fx.app(), fmt.Sprint(i, annMail) },
+		"mail_codes_per_day":  func(fx *fixture, i int) (*app, string) { return fx.stranger(i), fmt.Sprint(i, annMail) },
+		"codes_per_prefix":    func(fx *fixture, i int) (*app, string) { return fx.stranger(i), fmt.Sprint("+88216000000", i) },
+		"phone_codes_per_day": func(fx *fixture, i int) (*app, string) { return fx.stranger(i), fmt.Sprint("+4", i, "000000000") },
 	} {
 		t.Run(key, func(t *testing.T) {
-			w := newWorld(t, key, 3)
+			fx := newFixture(t, key, 3)
 			for i := range 3 {
-				eve, to := next(w, i)
+				eve, to := next(fx, i)
 				eve.code(to)
 			}
-			eve, to := next(w, 3)
-			w.calls = nil
-			if eve.refused(&pb.SendCodeRequest{To: to}, entity.Exhausted); slices.Contains(w.calls, "Logins.Begin") || key == "codes_per_address" && w.calls != nil {
-				t.Errorf("it has called %v", w.calls)
+			eve, to := next(fx, 3)
+			fx.calls = nil
+			if eve.refused(&pb.SendCodeRequest{To: to}, entity.Exhausted); slices.Contains(fx.calls, "Logins.Begin") || key == "codes_per_address" && fx.calls != nil {
+				t.Errorf("it has called %v", fx.calls)
 			}
 		})
 	}
 }
 
 func TestTheNetworksOfOneLineShareTheirCodes(t *testing.T) {
-	eve := newWorld(t, "codes_per_address", 1).app()
+	eve := newFixture(t, "codes_per_address", 1).app()
 	eve.from = netip.MustParseAddr("2001:db8:1:1::1")
 	eve.code(annNumber)
 	eve.from = netip.MustParseAddr("2001:db8:1:2::1")
@@ -110,45 +110,45 @@ func TestTheNetworksOfOneLineShareTheirCodes(t *testing.T) {
 }
 
 func TestCodesThatPeopleUseDoNotCloseTheirRange(t *testing.T) {
-	w := newWorld(t, "codes_per_prefix", 1)
+	fx := newFixture(t, "codes_per_prefix", 1)
 	for i := range 3 {
-		w.app().signIn(fmt.Sprint(annNumber, i))
+		fx.app().signIn(fmt.Sprint(annNumber, i))
 	}
 }
 
 func TestWhoeverAsksWhoHasAnAccountGetsOneAnswer(t *testing.T) {
-	w := newWorld(t)
-	w.app().signIn(annMail).do(&pb.SetPasswordRequest{Password: password})
-	w.pass(day)
+	fx := newFixture(t)
+	fx.app().signIn(annMail).do(&pb.SetPasswordRequest{Password: password})
+	fx.advance(day)
 	ask := func(eve *app, to string) (found []any) {
-		w.calls = nil
+		fx.calls = nil
 		sent := eve.do(&pb.SendCodeRequest{To: to}).(*pb.SendCodeResponse)
 		found = append(found, len(sent.Challenge), sent.AgainIn, eve.refused(with(&pb.Proof{Challenge: sent.Challenge}), entity.Denied))
 		for range 10 {
 			found = append(found, eve.refused(with(&pb.Proof{Name: to, Answer: "guess"}), entity.Denied))
 		}
-		return append(found, eve.refused(with(&pb.Proof{Name: to, Answer: password}), entity.Exhausted), w.calls)
+		return append(found, eve.refused(with(&pb.Proof{Name: to, Answer: password}), entity.Exhausted), fx.calls)
 	}
-	if got, want := ask(w.stranger(1), annMail), ask(w.stranger(2), "amy@example.org"); !reflect.DeepEqual(got, want) {
+	if got, want := ask(fx.stranger(1), annMail), ask(fx.stranger(2), "amy@example.org"); !reflect.DeepEqual(got, want) {
 		t.Errorf("with an account: %v\nwithout: %v", got, want)
 	}
 }
 
 func TestWhoeverNamesAnAddressFirstHasNothing(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true)
-	eve := w.stranger(1).signIn("eve@example.org")
+	fx := newFixture(t, "password_sign_up", true)
+	eve := fx.stranger(1).signIn("eve@example.org")
 	eve.refused(&pb.AddCredentialRequest{Proof: wrong(eve.code(annMail))}, entity.Denied)
 	eve.refused(&pb.AddCredentialRequest{Verified: annMail}, entity.Denied)
 	eve.refused(&pb.FinishSignInRequest{Proof: &pb.Proof{Name: annMail, Answer: password}, SignUp: true, RequestId: "1"}, entity.Conflict)
-	w.app().signIn(annMail).inside(eve, false)
+	fx.app().signIn(annMail).inside(eve, false)
 }
 
 func TestARecycledNumberOpensNoAccountThatWasIdle(t *testing.T) {
-	w := newWorld(t)
-	ann := w.app().signIn(annNumber)
+	fx := newFixture(t)
+	ann := fx.app().signIn(annNumber)
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annMail)})
-	w.pass(30 * day)
-	eve := w.stranger(1)
+	fx.advance(30 * day)
+	eve := fx.stranger(1)
 	req := with(eve.code(annNumber))
 	if resp := eve.finish(req); !proto.Equal(resp, &pb.FinishSignInResponse{Dormant: true}) {
 		t.Fatalf("the new owner gets %v", resp)
@@ -156,41 +156,41 @@ func TestARecycledNumberOpensNoAccountThatWasIdle(t *testing.T) {
 	req.SignUp = true
 	eve.finish(req)
 	eve.inside(ann, false)
-	w.app().signIn(annNumber).inside(eve, true)
-	if left := w.app().signIn(annMail).list().Credentials; len(left) != 1 {
+	fx.app().signIn(annNumber).inside(eve, true)
+	if left := fx.app().signIn(annMail).list().Credentials; len(left) != 1 {
 		t.Errorf("the old account has %v, want only its address", left)
 	}
 }
 
 func TestTheOwnDeviceOpensAnIdleAccountWithItsNumber(t *testing.T) {
-	w := newWorld(t)
-	ann := w.app().signIn(annNumber)
+	fx := newFixture(t)
+	ann := fx.app().signIn(annNumber)
 	before := *ann
-	w.pass(60 * day)
+	fx.advance(60 * day)
 	ann.signIn(annNumber).inside(&before, true)
 }
 
 func TestARecycledNumberNeverGetsPastASecondFactor(t *testing.T) {
-	w := newWorld(t)
-	ann, eve := w.app().signIn(annNumber), w.stranger(1).signIn("eve@example.org")
+	fx := newFixture(t)
+	ann, eve := fx.app().signIn(annNumber), fx.stranger(1).signIn("eve@example.org")
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
 	p := eve.code(annNumber)
 	eve.refused(&pb.AddCredentialRequest{Proof: p}, entity.Conflict)
 	req := eve.second(p, p)
 	eve.refused(req, entity.Denied)
 	eve.do(&pb.ResetSignInRequest{Ticket: req.Ticket})
-	w.pass(7 * day)
+	fx.advance(7 * day)
 	eve.signIn(annNumber).inside(ann, false)
 	eve.list() // She has an account of her own.
 }
 
 func TestAStolenRefreshTokenEndsItsDevice(t *testing.T) {
-	w := newWorld(t)
+	fx := newFixture(t)
 	refresh := func(id, token string) *pb.RefreshRequest {
 		return &pb.RefreshRequest{RequestId: id, RefreshToken: token}
 	}
 	for _, wholeDevice := range []bool{true, false} {
-		ann, eve := w.app().signIn(annMail), w.stranger(1)
+		ann, eve := fx.app().signIn(annMail), fx.stranger(1)
 		stolen := ann.tokens.RefreshToken
 		ann.tokens = ann.do(refresh("1", stolen)).(*pb.RefreshResponse).Tokens
 		if again := ann.do(refresh("1", stolen)).(*pb.RefreshResponse).Tokens; again.RefreshToken != ann.tokens.RefreshToken || again.RefreshToken == stolen {
@@ -202,7 +202,7 @@ func TestAStolenRefreshTokenEndsItsDevice(t *testing.T) {
 			stolen = ann.tokens.RefreshToken
 		}
 		eve.refused(refresh("2", stolen), entity.Unauthorized)
-		w.pass(time.Minute)
+		fx.advance(time.Minute)
 		ann.refused(refresh("3", ann.tokens.RefreshToken), entity.Unauthorized)
 		ann.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
 		ann.signIn(annMail)
@@ -212,16 +212,16 @@ func TestAStolenRefreshTokenEndsItsDevice(t *testing.T) {
 }
 
 func TestStrangersCannotUseUpTheCodesOfTheOwner(t *testing.T) {
-	w := newWorld(t, "codes_per_prefix", 1)
-	ann, laptop := w.app().signIn(annNumber), w.app()
+	fx := newFixture(t, "codes_per_prefix", 1)
+	ann, laptop := fx.app().signIn(annNumber), fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annMail), Recovery: true})
-	w.pass(8 * day)
+	fx.advance(8 * day)
 	ticket := laptop.second(laptop.code(annNumber), nil).Ticket
 	for i := range 5 {
-		w.stranger(i).code(annMail)
+		fx.stranger(i).code(annMail)
 	}
-	w.stranger(1).code(annNumber + "1")
+	fx.stranger(1).code(annNumber + "1")
 	laptop.refused(&pb.SendCodeRequest{To: annNumber}, entity.Exhausted)
 	ann.code(annNumber)
 	for _, ticket := range []string{"", ticket} {
@@ -232,22 +232,22 @@ func TestStrangersCannotUseUpTheCodesOfTheOwner(t *testing.T) {
 }
 
 func TestWhenStrangersHaveUsedUpTheCodesALongOneStillWorks(t *testing.T) {
-	w := newWorld(t)
-	ann, laptop := w.app().signIn(annNumber), w.app()
-	w.pass(day)
+	fx := newFixture(t)
+	ann, laptop := fx.app().signIn(annNumber), fx.app()
+	fx.advance(day)
 	ask := func(a *app) *pb.Proof {
 		return &pb.Proof{Challenge: a.do(&pb.SendCodeRequest{To: annNumber}).(*pb.SendCodeResponse).Challenge}
 	}
 	for i := range 20 {
-		eve := w.stranger(i)
+		eve := fx.stranger(i)
 		eve.refused(with(wrong(ask(eve))), entity.Denied)
 	}
-	w.pass(5 * time.Hour)
-	p, sent := ask(laptop), w.Mailbox.Codes()
+	fx.advance(5 * time.Hour)
+	p, sent := ask(laptop), fx.Mailbox.Codes()
 	if p.Answer = sent[0].Code; len(sent) != 1+5+1 || len(separators.Replace(p.Answer)) != 16 {
 		t.Fatalf("the number has got %v, want five more short codes and a long one", sent)
 	}
-	eve := w.stranger(1)
+	eve := fx.stranger(1)
 	hers := ask(eve)
 	laptop.finish(with(p))
 	laptop.inside(ann, true)
@@ -256,40 +256,40 @@ func TestWhenStrangersHaveUsedUpTheCodesALongOneStillWorks(t *testing.T) {
 	eve.refused(with(hers), entity.Expired)
 	hers.Challenge = ask(eve).Challenge
 	eve.refused(with(hers), entity.Denied)
-	p.Answer = w.Mailbox.Codes()[0].Code
-	w.pass(6 * time.Hour)
+	p.Answer = fx.Mailbox.Codes()[0].Code
+	fx.advance(6 * time.Hour)
 	p.Challenge = ask(laptop).Challenge
 	laptop.refused(with(p), entity.Denied)
 }
 
 func TestLongCodesAreFewToo(t *testing.T) {
-	w := newWorld(t, "codes_per_day", 1)
-	w.stranger(0).code(annNumber)
+	fx := newFixture(t, "codes_per_day", 1)
+	fx.stranger(0).code(annNumber)
 	for i := range 6 {
-		eve := w.stranger(i)
+		eve := fx.stranger(i)
 		sent := eve.do(&pb.SendCodeRequest{To: annNumber}).(*pb.SendCodeResponse)
-		eve.finish(with(&pb.Proof{Challenge: sent.Challenge, Answer: w.Mailbox.Codes()[0].Code}))
+		eve.finish(with(&pb.Proof{Challenge: sent.Challenge, Answer: fx.Mailbox.Codes()[0].Code}))
 	}
-	w.stranger(7).refused(&pb.SendCodeRequest{To: annNumber}, entity.Exhausted)
+	fx.stranger(7).refused(&pb.SendCodeRequest{To: annNumber}, entity.Exhausted)
 }
 
 func TestAnsweredCodesKeepNobodyOutForMoreThanAnHour(t *testing.T) {
-	w := newWorld(t, "code_pause", time.Duration(0))
+	fx := newFixture(t, "code_pause", time.Duration(0))
 	for i := range 11 {
-		w.stranger(i).signIn(annMail)
+		fx.stranger(i).signIn(annMail)
 	}
 	for i := range 2 {
-		w.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Exhausted)
-		w.pass(time.Hour)
-		w.stranger(20 + i).signIn(annMail)
+		fx.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Exhausted)
+		fx.advance(time.Hour)
+		fx.stranger(20 + i).signIn(annMail)
 	}
 }
 
 func TestKnownDevicesLeaveRoomForOthers(t *testing.T) {
-	w := newWorld(t, "code_pause", time.Duration(0))
+	fx := newFixture(t, "code_pause", time.Duration(0))
 	begin := func(device int, known bool) error {
 		who := entity.Caller{Tenant: 1, Device: fmt.Sprint("d", device)}
-		_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: t.Context()}, who, &pb.BeginAttemptRequest{Name: "ann", Id: uint64(device + 1), Way: pb.Credential_MAIL, Known: known})
+		_, err := call[proto.Message](&request{Service: fx.Service, ctx: t.Context()}, who, &pb.BeginAttemptRequest{Name: "ann", Id: uint64(device + 1), Way: pb.Credential_MAIL, Known: known})
 		return err
 	}
 	for i := range 500 {

@@ -21,11 +21,11 @@ const (
 )
 
 // settled returns a device whose account is older than any way back.
-func settled(t *testing.T, to string) (*world, *app) {
-	w := newWorld(t, "codes_per_day", 50, "code_pause", time.Duration(0))
-	ann := w.app().signIn(to)
-	w.pass(8 * day)
-	return w, ann
+func settled(t *testing.T, to string) (*fixture, *app) {
+	fx := newFixture(t, "codes_per_day", 50, "code_pause", time.Duration(0))
+	ann := fx.app().signIn(to)
+	fx.advance(8 * day)
+	return fx, ann
 }
 
 func (a *app) confirms(to string) *app {
@@ -83,7 +83,7 @@ func (a *app) signsInWith(want ...string) {
 
 func (a *app) isOut() {
 	a.t.Helper()
-	a.pass(time.Minute)
+	a.advance(time.Minute)
 	a.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
 }
 
@@ -115,7 +115,7 @@ func TestAFormerAddressBringsTheAccountBack(t *testing.T) {
 		"behind a second password that was changed": func(phone *app) *app {
 			eve := phone.locks().app().unlocks(annMail)
 			phone.accepts(eve)
-			eve.adds(newNumber).pass(time.Hour)
+			eve.adds(newNumber).advance(time.Hour)
 			eve.do(&pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}})
 			return eve.locks().adds(eveMail)
 		},
@@ -123,7 +123,7 @@ func TestAFormerAddressBringsTheAccountBack(t *testing.T) {
 			return phone.locks().adds(eveMail).adds(annMail).adds(eveMail).app().unlocks(eveMail)
 		},
 		"after the thief has undone the owner's second password on its last day": func(phone *app) *app {
-			phone.locks().pass(6*day + 23*time.Hour)
+			phone.locks().advance(6*day + 23*time.Hour)
 			return home(phone.takesBack(annMail).adds(eveMail), eveMail)
 		},
 		"with a device, a number and a password just before": func(phone *app) *app {
@@ -160,14 +160,14 @@ func TestAFormerAddressBringsTheAccountBack(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, phone := settled(t, annMail)
+			fx, phone := settled(t, annMail)
 			eve := steal(phone.confirms(annMail))
 			eve.inside(phone, true)
-			w.pass(day)
+			fx.advance(day)
 			eve.do(&pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}})
-			w.pass(5 * day)
+			fx.advance(5 * day)
 
-			ann := w.app()
+			ann := fx.app()
 			proof := ann.code(annMail)
 			if ann.finish(with(proof)).GetFormer() == nil {
 				t.Fatal("she is not offered to undo the change")
@@ -179,34 +179,34 @@ func TestAFormerAddressBringsTheAccountBack(t *testing.T) {
 			ann.signsInWith("MAIL a…@example.org")
 			eve.isOut()
 			for _, to := range []string{eveMail, "0" + eveMail, newNumber} {
-				again := w.app()
+				again := fx.app()
 				again.refused(again.takingBack(to), entity.NotFound)
 			}
-			w.pass(3 * day)
+			fx.advance(3 * day)
 			ann.signsInWith("MAIL a…@example.org")
-			w.app().signIn(annMail).inside(ann, true)
+			fx.app().signIn(annMail).inside(ann, true)
 		})
 	}
 }
 
 func TestAFormerNumberRemovesALaterPasskey(t *testing.T) {
-	w, phone := settled(t, annNumber)
+	fx, phone := settled(t, annNumber)
 	phone.confirms(annNumber).adds(newNumber)
 	_, passkey := phone.makes(page)
 	phone.do(passkey)
-	w.app().takesBack(annNumber).signsInWith("PHONE +44…23")
+	fx.app().takesBack(annNumber).signsInWith("PHONE +44…23")
 }
 
 func TestAReplacementIsWarnedOfAndLogged(t *testing.T) {
-	w, phone := settled(t, annMail)
-	laptop := w.app().signIn(annMail)
-	w.pass(8 * day)
+	fx, phone := settled(t, annMail)
+	laptop := fx.app().signIn(annMail)
+	fx.advance(8 * day)
 	phone.confirms(annMail).adds(eveMail)
 	warned := func(a *app) bool { return a.list().Former.Warn }
 	if !warned(laptop) || warned(phone) {
 		t.Error("at first only the other device must warn")
 	}
-	if w.pass(3 * time.Hour); !warned(phone) {
+	if fx.advance(3 * time.Hour); !warned(phone) {
 		t.Error("the phone does not warn when its owner has it back")
 	}
 	phone.takesBack(annMail)
@@ -220,11 +220,11 @@ func TestAReplacementIsWarnedOfAndLogged(t *testing.T) {
 }
 
 func TestAFormerAddressNeedsTheSecondPasswordFromBefore(t *testing.T) {
-	w, ann := settled(t, annMail)
-	ann.confirms(annMail).locks().pass(7 * day)
+	fx, ann := settled(t, annMail)
+	ann.confirms(annMail).locks().advance(7 * day)
 	ann.do(&pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}})
 	ann.locks().adds(newMail) // To change it opens nothing.
-	eve := w.stranger(1)
+	eve := fx.stranger(1)
 	ticket := eve.finish(eve.takingBack(annMail)).GetSecondFactor().GetTicket()
 	eve.inside(ann, false)
 	eve.refused(&pb.FinishSignInRequest{Ticket: ticket, Proof: &pb.Proof{Answer: "a guess"}}, entity.Denied)
@@ -233,7 +233,7 @@ func TestAFormerAddressNeedsTheSecondPasswordFromBefore(t *testing.T) {
 
 	ann.refused(&pb.AddCredentialRequest{Proof: ann.code(annMail), Recovery: true}, entity.Conflict) // One mailbox would be both factors.
 	ann.do(&pb.SetPasswordRequest{Password: "a better one", Second: true})
-	laptop := w.app()
+	laptop := fx.app()
 	ticket = laptop.finish(laptop.takingBack(annMail)).GetSecondFactor().GetTicket()
 	laptop.finish(&pb.FinishSignInRequest{Ticket: ticket, Proof: &pb.Proof{Answer: "a better one"}})
 	laptop.signsInWith("MAIL a…@example.org", "SECOND_PASSWORD ")
@@ -245,27 +245,27 @@ func TestAnAddressHasAWayBackEachTime(t *testing.T) {
 		"behind a second password": (*app).locks,
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, phone := settled(t, annMail)
-			phone.confirms(annMail).adds(eveMail).takesBack(annMail).adds(newNumber).pass(8 * day)
-			change(w.app().signIn(newNumber)).do(allOthers())
-			w.pass(6 * day)
-			w.app().takesBack(annMail).inside(phone, true)
+			fx, phone := settled(t, annMail)
+			phone.confirms(annMail).adds(eveMail).takesBack(annMail).adds(newNumber).advance(8 * day)
+			change(fx.app().signIn(newNumber)).do(allOthers())
+			fx.advance(6 * day)
+			fx.app().takesBack(annMail).inside(phone, true)
 		})
 	}
 }
 
 func TestAnAddressUndoesANewSecondPassword(t *testing.T) {
-	w, phone := settled(t, annMail)
+	fx, phone := settled(t, annMail)
 	eve := phone.confirms(annMail).locks().app().unlocks(annMail)
 	eve.adds(newNumber)
-	if w.pass(3 * time.Hour); !phone.list().Former.GetWarn() || !phone.list().Former.SecondPassword {
+	if fx.advance(3 * time.Hour); !phone.list().Former.GetWarn() || !phone.list().Former.SecondPassword {
 		t.Error("the phone does not warn when its owner has it back")
 	}
 	eve.do(&pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}})
-	w.pass(6 * day)
-	w.app().takesBack(newNumber).inside(eve, false) // It has come after the password.
+	fx.advance(6 * day)
+	fx.app().takesBack(newNumber).inside(eve, false) // It has come after the password.
 
-	ann := w.app()
+	ann := fx.app()
 	proof := ann.code(annMail)
 	if !ann.finish(with(proof)).GetSecondFactor().GetTakeBack() {
 		t.Error("she is not offered to undo it")
@@ -274,31 +274,31 @@ func TestAnAddressUndoesANewSecondPassword(t *testing.T) {
 	ann.inside(eve, true)
 	ann.signsInWith("MAIL a…@example.org")
 	eve.isOut()
-	w.app().signIn(annMail).inside(ann, true)
+	fx.app().signIn(annMail).inside(ann, true)
 }
 
 func TestASecondPasswordGuardsAfterAWeek(t *testing.T) {
-	w, ann := settled(t, annMail)
-	ann.confirms(annMail).locks().pass(7 * day)
-	eve := w.stranger(1)
+	fx, ann := settled(t, annMail)
+	ann.confirms(annMail).locks().advance(7 * day)
+	eve := fx.stranger(1)
 	if asked := eve.finish(eve.takingBack(annMail)).GetSecondFactor(); asked == nil || asked.TakeBack {
 		t.Errorf("whoever reads the mailbox gets %v, want to be asked for it", asked)
 	}
 }
 
 func TestAnUndoTakesBackADeletionThatWaits(t *testing.T) {
-	w := newWorld(t, "account_delete_delay", 15*day)
-	phone := w.app().signIn(annMail)
+	fx := newFixture(t, "account_delete_delay", 15*day)
+	phone := fx.app().signIn(annMail)
 	phone.locks().do(&pb.DeleteAccountRequest{UserId: phone.tokens.UserId})
-	w.pass(day)
-	ann := w.app().takesBack(annMail)
-	w.pass(15 * day)
-	w.app().signIn(annMail).inside(ann, true)
+	fx.advance(day)
+	ann := fx.app().takesBack(annMail)
+	fx.advance(15 * day)
+	fx.app().signIn(annMail).inside(ann, true)
 }
 
 func TestAnAppUndoesNothingInAnotherAccount(t *testing.T) {
-	w, ann := settled(t, annMail)
-	other := w.app().signIn(annNumber).adds(newNumber)
+	fx, ann := settled(t, annMail)
+	other := fx.app().signIn(annNumber).adds(newNumber)
 	ann.confirms(annMail).adds(newMail)
 	for _, to := range []string{annNumber, newNumber} {
 		ann.refused(&pb.FinishSignInRequest{Proof: ann.code(to), TakeBack: true, UserId: ann.tokens.UserId}, entity.Conflict)
@@ -313,22 +313,22 @@ func TestAnAppUndoesNothingInAnotherAccount(t *testing.T) {
 func TestSomeNamesHaveNoWayBack(t *testing.T) {
 	for name, change := range map[string]func(ann *app) string{
 		"a thief's, which the owner has removed": func(ann *app) string {
-			ann.confirms(annNumber).adds(eveMail).pass(day)
+			ann.confirms(annNumber).adds(eveMail).advance(day)
 			ann.confirms(annNumber).removes(pb.Credential_MAIL)
 			return eveMail
 		},
 		"one beside the anchor": func(ann *app) string {
-			ann.confirms(annNumber).adds(annMail).pass(8 * day)
+			ann.confirms(annNumber).adds(annMail).advance(8 * day)
 			ann.confirms(annNumber).adds(newNumber).removes(pb.Credential_MAIL)
 			return annMail
 		},
 		"a lost number, which had a week to object": func(ann *app) string {
 			ann.do(&pb.AddCredentialRequest{Proof: ann.code(newNumber), NumberLost: true})
-			ann.pass(7*day + time.Hour)
+			ann.advance(7*day + time.Hour)
 			return annNumber
 		},
 		"one whose time is over": func(ann *app) string {
-			ann.confirms(annNumber).adds(newNumber).pass(7 * day)
+			ann.confirms(annNumber).adds(newNumber).advance(7 * day)
 			return annNumber
 		},
 		"that of a deleted account": func(ann *app) string {
@@ -337,8 +337,8 @@ func TestSomeNamesHaveNoWayBack(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, ann := settled(t, annNumber)
-			to, eve := change(ann), w.stranger(1)
+			fx, ann := settled(t, annNumber)
+			to, eve := change(ann), fx.stranger(1)
 			eve.refused(eve.takingBack(to), entity.NotFound)
 			if !eve.finish(with(eve.code(to))).Created {
 				t.Error("it is not free for a new account")
@@ -348,17 +348,17 @@ func TestSomeNamesHaveNoWayBack(t *testing.T) {
 }
 
 func TestAFormerAddressShowsOnlyToWhoeverProvesIt(t *testing.T) {
-	w, ann := settled(t, annMail)
+	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).do(&pb.SetPasswordRequest{Password: password})
 	ann.adds(newMail)
 	var seen []string
 	for i, to := range []string{annMail, "bob@example.org"} {
-		eve := w.stranger(i)
-		w.calls = nil
+		eve := fx.stranger(i)
+		fx.calls = nil
 		sent := eve.do(&pb.SendCodeRequest{To: to}).(*pb.SendCodeResponse)
 		guess := eve.refused(&pb.FinishSignInRequest{Proof: &pb.Proof{Challenge: sent.Challenge, Answer: "wrong"}, TakeBack: true}, entity.Denied)
 		byPassword := eve.refused(&pb.FinishSignInRequest{Proof: &pb.Proof{Name: to, Answer: password}, TakeBack: true}, entity.Denied)
-		seen = append(seen, fmt.Sprint(proto.Size(sent), guess, byPassword, w.calls))
+		seen = append(seen, fmt.Sprint(proto.Size(sent), guess, byPassword, fx.calls))
 	}
 	if seen[0] != seen[1] {
 		t.Errorf("a former address gives\n%s\nand an unknown one\n%s", seen[0], seen[1])
@@ -366,10 +366,10 @@ func TestAFormerAddressShowsOnlyToWhoeverProvesIt(t *testing.T) {
 }
 
 func TestAFormerAddressOfASuspendedAccountIsBarred(t *testing.T) {
-	w, eve := settled(t, eveMail)
+	fx, eve := settled(t, eveMail)
 	eve.confirms(eveMail).adds(newMail)
-	w.moderate(&pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})
-	again, spare := w.app(), w.app().signIn(annMail)
+	fx.moderate(&pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})
+	again, spare := fx.app(), fx.app().signIn(annMail)
 	barred := func() {
 		t.Helper()
 		again.refused(&pb.FinishSignInRequest{Proof: again.code(eveMail), IgnoreFormer: true}, entity.Denied)
@@ -377,7 +377,7 @@ func TestAFormerAddressOfASuspendedAccountIsBarred(t *testing.T) {
 	}
 	barred()
 	eve.do(&pb.DeleteAccountRequest{UserId: eve.tokens.UserId})
-	w.pass(8 * day)
+	fx.advance(8 * day)
 	spare.confirms(annMail)
 	barred()
 }

@@ -28,21 +28,21 @@ var (
 
 // budgets are spent before any entity writes. Each kind has its own buckets, so that a flood of
 // addresses does not make the server forget what a tenant has spent.
-type budgets struct{ addresses, prefixes, totals, devices ratelimit.Buckets[spender] }
+type budgets struct{ addresses, prefixes, totals, devices ratelimit.Buckets[budgetKey] }
 
-type spender struct {
+type budgetKey struct {
 	tenant entity.Tenant
 	who    string
 }
 
 func newBudgets() budgets {
-	buckets := ratelimit.NewBuckets[spender]
+	buckets := ratelimit.NewBuckets[budgetKey]
 	return budgets{buckets(), buckets(), buckets(), buckets()}
 }
 
 // A budget is one bucket.
 type budget struct {
-	in   ratelimit.Buckets[spender]
+	in   ratelimit.Buckets[budgetKey]
 	who  string
 	rate ratelimit.Rate
 	of   string // completes "there were too many …"
@@ -54,46 +54,46 @@ func (b budget) reserve(whom string) budget {
 	return b
 }
 
-func (v *visit) requests() budget {
-	return budget{v.budgets.addresses, ratelimit.AddressOf(v.From).String(), ratelimit.Per(requestsPerMinute.Of(v.Policy), time.Minute), "requests from your network"}
+func (rq *request) requestBudget() budget {
+	return budget{rq.budgets.addresses, ratelimit.AddressOf(rq.From).String(), ratelimit.Per(requestsPerMinute.Of(rq.Policy), time.Minute), "requests from your network"}
 }
 
-func (v *visit) newcomers() budget {
-	return budget{v.budgets.addresses, "new " + ratelimit.SiteOf(v.From).String(), ratelimit.Per(codesPerAddress.Of(v.Policy), time.Hour), "attempts from your network"}
+func (rq *request) addressBudget() budget {
+	return budget{rq.budgets.addresses, "new " + ratelimit.SiteOf(rq.From).String(), ratelimit.Per(codesPerAddress.Of(rq.Policy), time.Hour), "attempts from your network"}
 }
 
-func (v *visit) prefix(digits string) budget {
-	return budget{v.budgets.prefixes, digits, ratelimit.Per(codesPerPrefix.Of(v.Policy), time.Hour), "codes for numbers like this one"}
+func (rq *request) prefixBudget(digits string) budget {
+	return budget{rq.budgets.prefixes, digits, ratelimit.Per(codesPerPrefix.Of(rq.Policy), time.Hour), "codes for numbers like this one"}
 }
 
-// failures is spent before a code from the reserve is sent to a name, and refunded if it was delivered.
-func (v *visit) failures(name string) budget {
-	return budget{v.budgets.prefixes, "failed " + name, ratelimit.Rate{Each: failedPause, Burst: maxFailed}, "codes that could not be delivered there"}
+// failureBudget is spent before a code from the reserve is sent to a name, and refunded if it was delivered.
+func (rq *request) failureBudget(name string) budget {
+	return budget{rq.budgets.prefixes, "failed " + name, ratelimit.Rate{Each: failedPause, Burst: maxFailed}, "codes that could not be delivered there"}
 }
 
-func (v *visit) total(key entity.Int, of string) budget {
-	return budget{v.budgets.totals, of, ratelimit.Per(key.Of(v.Policy), 24*time.Hour), of + " on this server today"}
+func (rq *request) tenantBudget(key entity.Int, of string) budget {
+	return budget{rq.budgets.totals, of, ratelimit.Per(key.Of(rq.Policy), 24*time.Hour), of + " on this server today"}
 }
 
-// refreshes are counted by address, too. Otherwise a thief could use them up, and the request of the owner
+// refreshBudget are counted by address, too. Otherwise a thief could use them up, and the request of the owner
 // that ends the device would never arrive.
-func (v *visit) refreshes(t *pb.Ticket) budget {
-	return budget{v.budgets.devices, fmt.Sprint(t.Proves.Id, ratelimit.AddressOf(v.From)), ratelimit.Per(refreshesPerMinute.Of(v.Policy), time.Minute), "new tokens for this device"}
+func (rq *request) refreshBudget(t *pb.Ticket) budget {
+	return budget{rq.budgets.devices, fmt.Sprint(t.Proves.Id, ratelimit.AddressOf(rq.From)), ratelimit.Per(refreshesPerMinute.Of(rq.Policy), time.Minute), "new tokens for this device"}
 }
 
 // spend takes one from each budget, or from none.
-func (v *visit) spend(all ...budget) error {
+func (rq *request) spend(all ...budget) error {
 	for i, b := range all {
-		if wait := b.in.Take(spender{v.Number, b.who}, b.rate, v.Steady()); wait > 0 {
-			v.refund(all[:i]...)
+		if wait := b.in.Take(budgetKey{rq.Number, b.who}, b.rate, rq.Monotonic()); wait > 0 {
+			rq.refund(all[:i]...)
 			return entity.Errorf(entity.Exhausted, "there were too many %s; try again in %.0f seconds", b.of, max(2, wait.Seconds()))
 		}
 	}
 	return nil
 }
 
-func (v *visit) refund(all ...budget) {
+func (rq *request) refund(all ...budget) {
 	for _, b := range all {
-		b.in.Return(spender{v.Number, b.who}, b.rate)
+		b.in.Refund(budgetKey{rq.Number, b.who}, b.rate)
 	}
 }

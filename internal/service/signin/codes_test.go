@@ -27,8 +27,8 @@ import (
 )
 
 func TestACodeWorksOnceForItsChallengeOnItsDevice(t *testing.T) {
-	w := newWorld(t)
-	ann, eve := w.app(), w.stranger(1)
+	fx := newFixture(t)
+	ann, eve := fx.app(), fx.stranger(1)
 	hers, his := ann.code(annMail), eve.code(annMail)
 	eve.refused(with(hers), entity.Invalid)
 	eve.refused(with(&pb.Proof{Challenge: his.Challenge, Answer: hers.Answer}), entity.Denied)
@@ -37,22 +37,22 @@ func TestACodeWorksOnceForItsChallengeOnItsDevice(t *testing.T) {
 	}
 	ann.signOut(ann)
 	ann.refused(with(hers), entity.Expired)
-	w.pass(5 * time.Minute)
+	fx.advance(5 * time.Minute)
 	eve.refused(with(his), entity.Expired)
 }
 
 func TestOneCodeOnTwoDevicesAtOnceLetsOneIn(t *testing.T) {
 	for name, perDay := range map[string]int{"short": 5, "long": 1} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, "codes_per_day", perDay)
-			w.app().signIn(annMail)
-			both, challenges := []*app{w.app(), w.app()}, map[*app]string{}
+			fx := newFixture(t, "codes_per_day", perDay)
+			fx.app().signIn(annMail)
+			both, challenges := []*app{fx.app(), fx.app()}, map[*app]string{}
 			for _, a := range both {
 				challenges[a] = a.do(&pb.SendCodeRequest{To: annMail}).(*pb.SendCodeResponse).Challenge
 			}
 			var all sync.WaitGroup
 			var in atomic.Int32
-			code := w.Mailbox.Codes()[0].Code
+			code := fx.Mailbox.Codes()[0].Code
 			for _, a := range both {
 				for _, challenge := range challenges {
 					all.Go(func() {
@@ -70,9 +70,9 @@ func TestOneCodeOnTwoDevicesAtOnceLetsOneIn(t *testing.T) {
 }
 
 func TestDevicesThatSignUpAtOnceGetOneAccount(t *testing.T) {
-	w := newWorld(t)
+	fx := newFixture(t)
 	for i := range 20 {
-		one, other := w.stranger(i), w.stranger(i)
+		one, other := fx.stranger(i), fx.stranger(i)
 		var all sync.WaitGroup
 		for a, p := range map[*app]*pb.Proof{one: one.code(fmt.Sprint(i, annMail)), other: other.code(fmt.Sprint(i, annMail))} {
 			all.Go(func() { a.finish(with(p)) })
@@ -83,17 +83,17 @@ func TestDevicesThatSignUpAtOnceGetOneAccount(t *testing.T) {
 }
 
 func TestTheNextCodeTakesLongerEachTime(t *testing.T) {
-	ann := newWorld(t).app()
+	ann := newFixture(t).app()
 	for _, pause := range []time.Duration{time.Minute, 2 * time.Minute, 5 * time.Minute} {
 		ann.code(annMail)
-		ann.pass(pause - 10*time.Second)
+		ann.advance(pause - 10*time.Second)
 		ann.refused(&pb.SendCodeRequest{To: annMail}, entity.Exhausted)
-		ann.pass(10 * time.Second)
+		ann.advance(10 * time.Second)
 	}
 }
 
 func TestWhatIsNoAddressGetsNoCode(t *testing.T) {
-	ann := newWorld(t).app()
+	ann := newFixture(t).app()
 	ann.refused(&pb.SendCodeRequest{To: strings.Repeat("a", 5000) + annMail}, entity.TooLarge)
 	for _, to := range []string{
 		"", "ann", "+", "07700900123", annMail + "\n", annMail + "\r\nBcc: eve@example.org", annMail + ",eve@example.org", "Ann <" + annMail + ">",
@@ -105,41 +105,41 @@ func TestWhatIsNoAddressGetsNoCode(t *testing.T) {
 }
 
 func TestANewNumberFreesTheOldOneAndIsFoundByContacts(t *testing.T) {
-	w := newWorld(t, "contact_appears_within", time.Duration(0), "found_by_number", true)
-	ann := w.app().signIn(annNumber)
-	w.pass(time.Hour)
+	fx := newFixture(t, "contact_appears_within", time.Duration(0), "found_by_number", true)
+	ann := fx.app().signIn(annNumber)
+	fx.advance(time.Hour)
 	add := &pb.AddCredentialRequest{Proof: ann.code("+447700900456")}
 	ann.refused(add, entity.Denied)
 	ann.refused(&pb.ConfirmIdentityRequest{Proof: add.Proof}, entity.Denied)
 	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.code(annNumber)})
 	ann.do(add)
 	for number, want := range map[uint64]string{447700900123: "", 447700900456: ann.tokens.UserId} {
-		found, err := call[*pb.FindNumberResponse](&visit{Desk: w.Desk, ctx: t.Context()}, entity.Caller{Tenant: 1, User: "bob", Number: 1}, &pb.FindNumberRequest{Number: w.Secret.HashPhone(1, number)})
+		found, err := call[*pb.FindNumberResponse](&request{Service: fx.Service, ctx: t.Context()}, entity.Caller{Tenant: 1, User: "bob", Number: 1}, &pb.FindNumberRequest{Number: fx.Secret.HashPhone(1, number)})
 		if err != nil || found.UserId != want {
 			t.Errorf("+%d leads to %v (%v), want %q", number, found, err, want)
 		}
 	}
-	w.app().signIn(annNumber).inside(ann, false)
+	fx.app().signIn(annNumber).inside(ann, false)
 }
 
 func TestTheAddressOfAnErasedPersonGetsANewAccount(t *testing.T) {
-	w := newWorld(t)
-	ann := w.app().signIn(annMail)
+	fx := newFixture(t)
+	ann := fx.app().signIn(annMail)
 	ann.do(&pb.DeleteAccountRequest{UserId: ann.tokens.UserId})
 	ann.refused(&pb.RefreshRequest{RequestId: "1", RefreshToken: ann.tokens.RefreshToken}, entity.Unauthorized)
-	w.app().signIn(annMail).inside(ann, false)
+	fx.app().signIn(annMail).inside(ann, false)
 }
 
 func TestATenantCanCloseItsSignUp(t *testing.T) {
-	ann := newWorld(t, "create_users", false).app()
+	ann := newFixture(t, "create_users", false).app()
 	ann.refused(with(ann.code(annMail)), entity.Denied)
 }
 
 func TestSMSAndCallsGoToASignedWebhook(t *testing.T) {
-	w, secret := newWorld(t), "whsec_"+strings.Repeat("abcd", 8)
-	got := make(chan letter, 1)
+	fx, secret := newFixture(t), "whsec_"+strings.Repeat("abcd", 8)
+	got := make(chan codeMessage, 1)
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		var sent struct{ Data letter }
+		var sent struct{ Data codeMessage }
 		body, _ := io.ReadAll(r.Body)
 		check, _ := signer.NewWebhook(secret)
 		if err := errors.Join(check.Verify(body, r.Header), json.Unmarshal(body, &sent)); err != nil {
@@ -148,8 +148,8 @@ func TestSMSAndCallsGoToASignedWebhook(t *testing.T) {
 		got <- sent.Data
 	}))
 	defer hook.Close()
-	w.configure(Config{Phone: Phone{URL: hook.URL, Secret: secret, CallsFrom: "+44208", Countries: []string{"+44"}}})
-	ann := w.app()
+	fx.configure(Config{Phone: Phone{URL: hook.URL, Secret: secret, CallsFrom: "+44208", Countries: []string{"+44"}}})
+	ann := fx.app()
 	ann.refused(&pb.SendCodeRequest{To: "+88216000000"}, entity.Denied)
 	sent := ann.do(&pb.SendCodeRequest{To: annNumber}).(*pb.SendCodeResponse)
 	ann.finish(with(&pb.Proof{Challenge: sent.Challenge, Answer: sixDigits.FindString((<-got).Text)}))
@@ -158,21 +158,21 @@ func TestSMSAndCallsGoToASignedWebhook(t *testing.T) {
 }
 
 // mailServer makes the codes of a world go to a server that talks as it likes.
-func (w *world) mailServer(talk func(net.Conn)) {
+func (fx *fixture) mailServer(talk func(net.Conn)) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	must(w.t, err)
-	w.t.Cleanup(func() { must(w.t, ln.Close()) })
+	must(fx.t, err)
+	fx.t.Cleanup(func() { must(fx.t, ln.Close()) })
 	go func() { // It ends with the listener.
 		for c, err := ln.Accept(); err == nil; c, err = ln.Accept() {
 			go talk(c)
 		}
 	}()
-	w.configure(Config{Mail: Mail{Server: ln.Addr().String(), From: "codes@chat.example"}})
+	fx.configure(Config{Mail: Mail{Server: ln.Addr().String(), From: "codes@chat.example"}})
 }
 
 func TestAnAddressGetsOnlyCodesWhichSayWhoHasAsked(t *testing.T) {
-	w, mails := newWorld(t), make(chan string, 3)
-	w.mailServer(func(c net.Conn) {
+	fx, mails := newFixture(t), make(chan string, 3)
+	fx.mailServer(func(c net.Conn) {
 		smtp := textproto.NewConn(c)
 		_ = smtp.PrintfLine("220 ready") // The client reports what fails.
 		for line, err := smtp.ReadLine(); err == nil; line, err = smtp.ReadLine() {
@@ -184,7 +184,7 @@ func TestAnAddressGetsOnlyCodesWhichSayWhoHasAsked(t *testing.T) {
 			_ = smtp.PrintfLine("%s ok", cmp.Or(map[string]string{"QUIT": "221"}[line], "250"))
 		}
 	})
-	ann, eve := w.app(), w.stranger(1)
+	ann, eve := fx.app(), fx.stranger(1)
 	eve.is.Model, eve.is.Os = "evil.example", "android, says evil.example"
 	for a, want := range map[*app]string{ann: "from: 192.0.2.0/24.", eve: "from: Android, 10.0.1.0/24."} {
 		sent := a.do(&pb.SendCodeRequest{To: annMail}).(*pb.SendCodeResponse)
@@ -200,41 +200,41 @@ func TestAnAddressGetsOnlyCodesWhichSayWhoHasAsked(t *testing.T) {
 }
 
 func TestAMailServerThatHangsHoldsUpNobodyElse(t *testing.T) {
-	w := newWorld(t)
+	fx := newFixture(t)
 	var all, connected sync.WaitGroup
-	connected.Add(maxOutside)
-	w.mailServer(func(c net.Conn) {
+	connected.Add(maxUpstreamRequests)
+	fx.mailServer(func(c net.Conn) {
 		connected.Done()
 		_, _ = io.Copy(io.Discard, c) // Until the client gives up.
 	})
-	for i := range maxOutside {
-		all.Go(func() { w.stranger(i).refused(&pb.SendCodeRequest{To: fmt.Sprint(i, annMail)}, entity.Overloaded) })
+	for i := range maxUpstreamRequests {
+		all.Go(func() { fx.stranger(i).refused(&pb.SendCodeRequest{To: fmt.Sprint(i, annMail)}, entity.Overloaded) })
 	}
 	connected.Wait()
-	ann := w.app()
+	ann := fx.app()
 	ann.refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded)
-	w.configure(Config{})
+	fx.configure(Config{})
 	ann.signIn(annMail) // The code that never came does not count.
 	all.Wait()
 }
 
 func TestWhatAMailServerSaysAboutAnAddressIsInNoLog(t *testing.T) {
-	w := newWorld(t)
-	w.mailServer(func(c net.Conn) {
+	fx := newFixture(t)
+	fx.mailServer(func(c net.Conn) {
 		fmt.Fprint(c, "220 ready\r\n")
 		for lines := bufio.NewScanner(c); lines.Scan(); {
 			fmt.Fprint(c, cmp.Or(map[string]string{"RCPT": "550", "QUIT": "221"}[lines.Text()[:4]], "250"), " ", lines.Text(), "\r\n")
 		}
 	})
-	w.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded)
-	if log := w.logged.String(); !strings.Contains(log, "550") || strings.Contains(log, annMail) {
+	fx.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded)
+	if log := fx.logged.String(); !strings.Contains(log, "550") || strings.Contains(log, annMail) {
 		t.Errorf("the log says %s", log)
 	}
 }
 
 func TestMailIsNeverSentInTheClearToAnotherMachine(t *testing.T) {
-	w := newWorld(t)
-	w.mailServer(func(c net.Conn) { // Somebody in between has removed STARTTLS.
+	fx := newFixture(t)
+	fx.mailServer(func(c net.Conn) { // Somebody in between has removed STARTTLS.
 		fmt.Fprint(c, "220 ready\r\n")
 		for lines := bufio.NewScanner(c); lines.Scan(); fmt.Fprint(c, "250-hello\r\n250 AUTH PLAIN\r\n") {
 			if verb := lines.Text()[:4]; verb == "AUTH" || verb == "MAIL" {
@@ -242,16 +242,16 @@ func TestMailIsNeverSentInTheClearToAnotherMachine(t *testing.T) {
 			}
 		}
 	})
-	elsewhere := strings.Replace(w.tenant.Mail.Server, "127.0.0.1", "LOCALHOST", 1) // It does not count as this machine.
-	w.configure(Config{Mail: Mail{Server: elsewhere, From: annMail, User: "kith", Password: password}})
-	if w.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded); !strings.Contains(w.logged.String(), "STARTTLS") {
-		t.Errorf("the log says %s", &w.logged)
+	elsewhere := strings.Replace(fx.tenant.Mail.Server, "127.0.0.1", "LOCALHOST", 1) // It does not count as this machine.
+	fx.configure(Config{Mail: Mail{Server: elsewhere, From: annMail, User: "kith", Password: password}})
+	if fx.app().refused(&pb.SendCodeRequest{To: annMail}, entity.Overloaded); !strings.Contains(fx.logged.String(), "STARTTLS") {
+		t.Errorf("the log says %s", &fx.logged)
 	}
 }
 
 func TestTheMailServerChoosesHowToLogIn(t *testing.T) {
 	for _, offered := range []string{"PLAIN", "LOGIN"} {
-		if got, _, err := new(login).Start(&smtp.ServerInfo{Name: "mail.example", TLS: true, Auth: []string{"GSSAPI", offered}}); got != offered || err != nil {
+		if got, _, err := new(smtpAuth).Start(&smtp.ServerInfo{Name: "mail.example", TLS: true, Auth: []string{"GSSAPI", offered}}); got != offered || err != nil {
 			t.Errorf("the mechanism is %s (%v), want %s", got, err, offered)
 		}
 	}

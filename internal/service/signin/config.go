@@ -27,7 +27,7 @@ type Config struct {
 	// BreachedPasswords is a service that knows stolen passwords, which are then refused, for example
 	// "https://api.pwnedpasswords.com/range/". It gets five characters of a hash. Default: none.
 	BreachedPasswords string `toml:"breached_passwords"`
-	// NetworkMaps are .mmdb files, such as GeoLite2 City and ASN, or those of DB-IP. With them people see the
+	// GeoIP are .mmdb files, such as GeoLite2 City and ASN, or those of DB-IP. With them people see the
 	// city of a sign-in, and one from too far away is unusual. They are held in memory. Default: none.
 	NetworkMaps []string `toml:"network_maps"`
 	// DataCentres are networks from which a sign-in is unusual, for example "AS16509". A map must have
@@ -80,7 +80,7 @@ type Provider struct {
 }
 
 // Connections returns how many file descriptors a tenant may need for other servers.
-func (c Config) Connections() int { return (3 + len(c.Providers)) * maxOutside }
+func (c Config) Connections() int { return (3 + len(c.Providers)) * maxUpstreamRequests }
 
 var (
 	numberStart   = regexp.MustCompile(`^\+[1-9][0-9]{0,8}$`)

@@ -23,9 +23,9 @@ import (
 	"kith/internal/legal/processors"
 )
 
-// A letter is a code on its way. Nothing else is ever sent to an address: the server knows it only
+// A codeMessage is a code on its way. Nothing else is ever sent to an address: the server knows it only
 // during the request that asks for the code. The JSON is the data of the webhook.
-type letter struct {
+type codeMessage struct {
 	Tenant string `json:"tenant"`
 	By     string `json:"-"`
 	To     string `json:"to"`
@@ -35,11 +35,11 @@ type letter struct {
 	long   bool   // the code
 }
 
-// A wording has the texts of letters in one language. The arguments are the code and the name of the server;
+// A messageTemplate has the texts of letters in one language. The arguments are the code and the name of the server;
 // that of origin says who has asked.
-type wording struct{ subject, code, longCode, origin string }
+type messageTemplate struct{ subject, code, longCode, origin string }
 
-var wordings = map[string]wording{
+var messageTemplates = map[string]messageTemplate{
 	"en": {
 		subject:  "Your code for %[2]s",
 		code:     "%s is your code for %s. It works for five minutes. Never share it: nobody from us will ask for it.",
@@ -68,38 +68,38 @@ type receipt struct {
 }
 
 // deliver returns when a mail server or the webhook has taken a letter. No queue keeps it.
-func (v *visit) deliver(l letter, language string) (got receipt, err error) {
-	words := cmp.Or(wordings[language], wordings["en"])
-	switch l.Tenant = v.Name; {
-	case l.By == byCall:
-		l.From = v.Phone.CallsFrom + l.Code
-	case l.long:
-		l.Text = fmt.Sprintf(words.longCode, l.Code, v.host())
+func (rq *request) deliver(cm codeMessage, language string) (got receipt, err error) {
+	words := cmp.Or(messageTemplates[language], messageTemplates["en"])
+	switch cm.Tenant = rq.Name; {
+	case cm.By == byCall:
+		cm.From = rq.Phone.CallsFrom + cm.Code
+	case cm.long:
+		cm.Text = fmt.Sprintf(words.longCode, cm.Code, rq.host())
 	default:
-		l.Text = fmt.Sprintf(words.code, l.Code, v.host())
+		cm.Text = fmt.Sprintf(words.code, cm.Code, rq.host())
 	}
 	switch {
-	case l.By == byMail && v.Mail.Server != "":
-		if err := processors.Mail.Admit(l); err != nil {
+	case cm.By == byMail && rq.Mail.Server != "":
+		if err := processors.Mail.Admit(cm); err != nil {
 			return got, err
 		}
-		l.Text += "\n\n" + fmt.Sprintf(words.origin, v.origin())
-		return got, v.reach(v.mailing, func(ctx context.Context) error {
-			return v.Mail.send(ctx, l, fmt.Sprintf(words.subject, l.Code, v.host()), v.host())
+		cm.Text += "\n\n" + fmt.Sprintf(words.origin, rq.origin())
+		return got, rq.callUpstream(rq.mailUpstream, func(ctx context.Context) error {
+			return rq.Mail.send(ctx, cm, fmt.Sprintf(words.subject, cm.Code, rq.host()), rq.host())
 		})
-	case l.By != byMail && v.Phone.URL != "":
-		body, err := json.Marshal(map[string]any{"type": "code." + l.By, "timestamp": v.Node.Now().UTC(), "data": l})
-		if err = cmp.Or(err, processors.Phone.Admit(l)); err != nil {
+	case cm.By != byMail && rq.Phone.URL != "":
+		body, err := json.Marshal(map[string]any{"type": "code." + cm.By, "timestamp": rq.Node.Now().UTC(), "data": cm})
+		if err = cmp.Or(err, processors.Phone.Admit(cm)); err != nil {
 			return got, err
 		}
-		err = v.reach(v.texting, func(ctx context.Context) error {
-			answer, err := v.Post(ctx, v.Phone.webhook(), "code_"+rand.Text(), body)
+		err = rq.callUpstream(rq.phoneUpstream, func(ctx context.Context) error {
+			answer, err := rq.Post(ctx, rq.Phone.webhook(), "code_"+rand.Text(), body)
 			_ = json.Unmarshal(answer, &got) // Most answers are empty.
 			return err
 		})
 		return got, err
 	}
-	v.Mailbox.put(l)
+	rq.Mailbox.put(cm)
 	return got, nil
 }
 
@@ -108,10 +108,10 @@ func (v *visit) deliver(l letter, language string) (got receipt, err error) {
 var systems = []string{"Android", "iOS", "iPhone", "iPad", "Windows", "macOS", "Mac OS", "ChromeOS", "CrOS", "Linux"}
 
 // origin describes who asks for a code, as far as the owner of the address could recognize them.
-func (v *visit) origin() string {
-	parts := []string{"", v.Maps.find(v.From).city(), cmp.Or(v.network(), "?")}
+func (rq *request) origin() string {
+	parts := []string{"", rq.GeoIP.find(rq.From).city(), cmp.Or(rq.network(), "?")}
 	for _, name := range systems {
-		if strings.HasPrefix(strings.ToLower(v.installation.GetOs()), strings.ToLower(name)) {
+		if strings.HasPrefix(strings.ToLower(rq.installation.GetOs()), strings.ToLower(name)) {
 			parts[0] = name
 		}
 	}
@@ -119,15 +119,15 @@ func (v *visit) origin() string {
 }
 
 // send sends a mail. What the server says about it is not passed on, because it may repeat the address.
-func (m Mail) send(ctx context.Context, l letter, subject, domain string) error {
+func (m Mail) send(ctx context.Context, cm codeMessage, subject, domain string) error {
 	msg := mail.NewMsg(mail.WithNoDefaultUserAgent())
-	if errors.Join(msg.From(m.From), msg.To(l.To)) != nil {
+	if errors.Join(msg.From(m.From), msg.To(cm.To)) != nil {
 		return entity.Errorf(entity.Invalid, "no mail can be sent to this address")
 	}
 	msg.Subject(subject)
 	msg.SetMessageIDWithValue(rand.Text() + "@" + domain)
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")
-	msg.SetBodyString(mail.TypeTextPlain, l.Text+"\n")
+	msg.SetBodyString(mail.TypeTextPlain, cm.Text+"\n")
 	client, err := m.client(ctx, domain)
 	if err == nil {
 		err = client.DialWithContext(ctx)
@@ -172,19 +172,19 @@ func (m Mail) client(ctx context.Context, domain string) (*mail.Client, error) {
 		options = append(options, mail.WithTLSPolicy(mail.TLSOpportunistic), mail.WithTLSConfig(&tls.Config{InsecureSkipVerify: true}))
 	}
 	if m.User != "" {
-		options = append(options, mail.WithSMTPAuthCustom(&login{Mail: m}))
+		options = append(options, mail.WithSMTPAuthCustom(&smtpAuth{Mail: m}))
 	}
 	return mail.NewClient(host, options...)
 }
 
-// A login uses PLAIN or LOGIN, whichever the server offers. The library would choose by itself only on a
+// A smtpAuth uses PLAIN or LOGIN, whichever the server offers. The library would choose by itself only on a
 // connection that it has encrypted.
-type login struct {
+type smtpAuth struct {
 	Mail
 	smtp.Auth
 }
 
-func (l *login) Start(server *smtp.ServerInfo) (string, []byte, error) {
+func (l *smtpAuth) Start(server *smtp.ServerInfo) (string, []byte, error) {
 	local := ratelimit.IsLoopback(server.Name)
 	if l.Auth = smtp.LoginAuth(l.User, l.Password, server.Name, local); slices.Contains(server.Auth, "PLAIN") {
 		l.Auth = smtp.PlainAuth("", l.User, l.Password, server.Name, local)
@@ -195,8 +195,8 @@ func (l *login) Start(server *smtp.ServerInfo) (string, []byte, error) {
 // MailboxPath is the page of a development server that shows its Mailbox.
 const MailboxPath = "/dev/codes"
 
-// maxLetters bounds a Mailbox. 20 fit on a screen.
-const maxLetters = 20
+// maxMailboxCodes bounds a Mailbox. 20 fit on a screen.
+const maxMailboxCodes = 20
 
 // A Mailbox takes the place of a mail server and a phone on a developer's machine.
 type Mailbox struct {
@@ -218,14 +218,14 @@ func (c Code) String() string {
 	return fmt.Sprintf("  %s  %s is the code for %s\n", c.At.Format(time.TimeOnly), c.Code, c.To)
 }
 
-func (m *Mailbox) put(l letter) {
-	c := Code{time.Now(), l.By, l.To, l.Code}
+func (m *Mailbox) put(cm codeMessage) {
+	c := Code{time.Now(), cm.By, cm.To, cm.Code}
 	if m.Terminal != nil {
 		fmt.Fprint(m.Terminal, c)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.codes = slices.Insert(m.codes[:min(len(m.codes), maxLetters-1)], 0, c)
+	m.codes = slices.Insert(m.codes[:min(len(m.codes), maxMailboxCodes-1)], 0, c)
 }
 
 // Codes returns the latest codes. A nil Mailbox has none.

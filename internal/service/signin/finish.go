@@ -25,24 +25,24 @@ type account struct {
 	*pb.LookAtLoginResponse
 }
 
-// look returns the account of a user. It does the same work if there is none.
-func (v *visit) look(userID string) (account, error) {
-	who := v.as(userID)
+// loadAccount returns the account of a user. It does the same work if there is none.
+func (rq *request) loadAccount(userID string) (account, error) {
+	who := rq.as(userID)
 	if userID == "" {
-		who = ratelimit.Stranger(v.Number, v.From)
+		who = ratelimit.AnonymousCaller(rq.Number, rq.From)
 	}
-	seen, err := call[*pb.LookAtLoginResponse](v, who, &pb.LookAtLoginRequest{})
+	seen, err := call[*pb.LookAtLoginResponse](rq, who, &pb.LookAtLoginRequest{})
 	return account{user: userID, LookAtLoginResponse: seen}, err
 }
 
 // lookUp returns the account that has a credential.
-func (v *visit) lookUp(c *pb.Credential) (found account, err error) {
-	holder, err := call[*pb.NameHolderResponse](v, ratelimit.Stranger(v.Number, v.From), &pb.NameHolderRequest{Name: c.Name})
+func (rq *request) lookUp(c *pb.Credential) (found account, err error) {
+	holder, err := call[*pb.NameHolderResponse](rq, ratelimit.AnonymousCaller(rq.Number, rq.From), &pb.NameHolderRequest{Name: c.Name})
 	if err != nil {
 		return account{}, err
 	}
 	defer func() { found.former = holder.FormerUserIds }()
-	switch at, err := v.look(holder.UserId); {
+	switch at, err := rq.loadAccount(holder.UserId); {
 	case err != nil || pb.FindCredential(at.Credentials, c.Way, c.Name) != nil:
 		return at, err
 	case holder.BarredUntil != 0:
@@ -55,38 +55,38 @@ func (v *visit) lookUp(c *pb.Credential) (found account, err error) {
 	return account{stale: holder.UserId}, nil
 }
 
-// A wayBack is the row with which a name can take back an account that it has left.
-type wayBack struct {
+// A recoveryOption is the row with which a name can take back an account that it has left.
+type recoveryOption struct {
 	user string
 	*pb.FormerName
 }
 
-// lookBack is lookUp for a name that was proved. It also returns its ways back, to the account that got it first
+// lookUpWithRecovery is lookUp for a name that was proved. It also returns its ways back, to the account that got it first
 // and then to later ones. If one of these users is kept out, the name is barred like their others.
-func (v *visit) lookBack(c *pb.Credential) (at account, ways []wayBack, err error) {
-	if at, err = v.lookUp(c); err != nil {
+func (rq *request) lookUpWithRecovery(c *pb.Credential) (at account, ways []recoveryOption, err error) {
+	if at, err = rq.lookUp(c); err != nil {
 		return at, nil, err
 	}
 	for _, id := range at.former {
-		left, err := v.look(id)
+		left, err := rq.loadAccount(id)
 		switch {
 		case err != nil:
 			return at, nil, err
 		case left.Erased && at.user == "" && at.barred == nil:
 			at.barred = errBeingDeleted()
-		case left.KeptOut && at.user == "" && id != v.Caller.User:
+		case left.KeptOut && at.user == "" && id != rq.Caller.User:
 			at.barred = entity.Errorf(entity.Denied, "this belonged to an account that is not allowed here; it cannot be used for another one yet")
 		}
 		if left.Former.GetCredential().GetName() == c.Name {
-			ways = append(ways, wayBack{id, left.Former})
+			ways = append(ways, recoveryOption{id, left.Former})
 		}
 	}
 	return at, ways, nil
 }
 
-// chosen returns the user whose account a request wants to take back by one of its ways; empty: there is none. Unless it
+// chosenAccount returns the user whose account a request wants to take back by one of its ways; empty: there is none. Unless it
 // says which, that is the account that got the name first. So a repeat does not go on to the next one.
-func chosen(req *pb.FinishSignInRequest, ways []wayBack) string {
+func chosenAccount(req *pb.FinishSignInRequest, ways []recoveryOption) string {
 	for _, w := range ways {
 		named := (req.UserId == "" || req.UserId == w.user) && (req.AddedAt == 0 || req.AddedAt == w.Credential.AddedAt)
 		if req.TakeBack && !req.IgnoreFormer && named {
@@ -104,12 +104,14 @@ func errBeingDeleted() error {
 	return entity.Errorf(entity.Overloaded, "this belonged to an account that is being deleted; try again in a moment")
 }
 
-// yields reports whether somebody else may take a credential from the account: a number that may have a
+// canRelease reports whether somebody else may take a credential from the account: a number that may have a
 // new owner.
-func (a account) yields(c *pb.Credential) bool { return c.Way == pb.Credential_PHONE && a.GetDormant() }
+func (a account) canRelease(c *pb.Credential) bool {
+	return c.Way == pb.Credential_PHONE && a.GetDormant()
+}
 
-// An entry is everything with which somebody wants to get into an account.
-type entry struct {
+// An signInAttempt is everything with which somebody wants to get into an account.
+type signInAttempt struct {
 	user          string // empty: nobody has approved the link yet
 	first, second *pb.Proved
 	create        bool
@@ -118,14 +120,14 @@ type entry struct {
 	replaces      string // with takeBack: the user who loses the name
 }
 
-func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, error) {
-	if err := user.ValidateDevice(v.installation.Model, v.installation.Os, v.installation.App); err != nil {
+func (rq *request) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, error) {
+	if err := user.ValidateDevice(rq.installation.Model, rq.installation.Os, rq.installation.App); err != nil {
 		return nil, err // Before a name is taken.
 	}
 	if req.TakeBack && req.SignUp {
 		return nil, entity.Errorf(entity.Invalid, "a new account cannot be taken back: set take_back or sign_up, not both")
 	}
-	in, err := v.entry(req)
+	in, err := rq.authenticate(req)
 	if err != nil {
 		return nil, err
 	}
@@ -136,70 +138,70 @@ func (v *visit) finish(req *pb.FinishSignInRequest) (*pb.FinishSignInResponse, e
 		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Former{Former: in.offer}}, nil
 	}
 	if in.user == "" {
-		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Link{Link: v.link(in.first)}}, nil
+		return &pb.FinishSignInResponse{Next: &pb.FinishSignInResponse_Link{Link: rq.link(in.first)}}, nil
 	}
-	from := v.Maps.find(v.From)
-	entered, err := call[*pb.EnterResponse](v, v.as(in.user), &pb.EnterRequest{
+	from := rq.GeoIP.find(rq.From)
+	entered, err := call[*pb.EnterResponse](rq, rq.as(in.user), &pb.EnterRequest{
 		First: in.first, Second: in.second, Create: in.create, TakeBack: in.takeBack, Replaces: in.replaces,
-		Model: v.installation.Model, Os: v.installation.Os, App: v.installation.App,
-		Network: v.network(), City: from.city(), Region: from.region(), DataCentre: from.Anonymous || slices.Contains(v.DataCentres, fmt.Sprint("AS", from.ASN)),
+		Model: rq.installation.Model, Os: rq.installation.Os, App: rq.installation.App,
+		Network: rq.network(), City: from.city(), Region: from.region(), DataCentre: from.Anonymous || slices.Contains(rq.DataCentres, fmt.Sprint("AS", from.ASN)),
 	})
 	if err != nil {
 		return nil, err
 	}
 	resp := &pb.FinishSignInResponse{Created: entered.Created, Dormant: entered.Dormant}
 	if more := entered.SecondFactor; more != nil {
-		t := v.ticket(pb.Ticket_SECOND, in.first)
+		t := rq.ticket(pb.Ticket_SECOND, in.first)
 		if t.UserId = in.user; in.takeBack {
 			t.Notes = []string{in.replaces}
 		}
-		more.Ticket, resp.Next = v.tickets.close(t), &pb.FinishSignInResponse_SecondFactor{SecondFactor: more}
+		more.Ticket, resp.Next = rq.tickets.seal(t), &pb.FinishSignInResponse_SecondFactor{SecondFactor: more}
 	}
 	if entered.IssuedAt == 0 {
 		return resp, nil
 	}
-	tokens, err := v.tokens(&pb.Ticket{Use: pb.Ticket_REFRESH, UserId: in.user, Device: v.device, Proves: &pb.Proved{Id: in.first.Id}}, entered.IssuedAt, req.Cookie)
+	tokens, err := rq.tokens(&pb.Ticket{Use: pb.Ticket_REFRESH, UserId: in.user, Device: rq.device, Proves: &pb.Proved{Id: in.first.Id}}, entered.IssuedAt, req.Cookie)
 	resp.Next = &pb.FinishSignInResponse_Tokens{Tokens: tokens}
 	return resp, err
 }
 
-// entry checks the proof of a request, and finds its user.
-func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
+// authenticate checks the proof of a request, and finds its user.
+func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, error) {
 	if req.Ticket != "" {
-		t, err := v.redeem(req.Ticket, pb.Ticket_SECOND)
+		t, err := rq.redeem(req.Ticket, pb.Ticket_SECOND)
 		if err != nil {
-			return entry{}, err
+			return signInAttempt{}, err
 		}
-		second, err := v.checkFor(t.UserId, t.Proves.Credential, req.Proof)
-		return entry{user: t.UserId, first: t.Proves, second: second, takeBack: len(t.Notes) > 0, replaces: cmp.Or(t.Notes...)}, err
+		second, err := rq.checkFor(t.UserId, t.Proves.Credential, req.Proof)
+		return signInAttempt{user: t.UserId, first: t.Proves, second: second, takeBack: len(t.Notes) > 0, replaces: cmp.Or(t.Notes...)}, err
 	}
 	if req.Proof.GetChallenge() == "" {
-		in, err := v.byPassword(req)
+		in, err := rq.byPassword(req)
 		if err == nil && req.RequestId != "" { // A password has no challenge by which a repeat could be known.
-			in.first.Id = binary.BigEndian.Uint64(v.tickets.mac("proof", fmt.Appendf(nil, "%q %q %q", v.device, in.user, req.RequestId)))
+			in.first.Id = binary.BigEndian.Uint64(rq.tickets.mac("proof", fmt.Appendf(nil, "%q %q %q", rq.device, in.user, req.RequestId)))
 		}
 		return in, err
 	}
-	in, err := v.check(req.Proof, "", pb.Ticket_CODE, pb.Ticket_PASSKEY, pb.Ticket_PROVIDER, pb.Ticket_WAIT)
+	in, err := rq.check(req.Proof, "", pb.Ticket_CODE, pb.Ticket_PASSKEY, pb.Ticket_PROVIDER, pb.Ticket_WAIT)
 	if err != nil || in.user != "" {
 		return in, err
 	}
 	c := in.first.Credential
-	at, ways, err := v.lookBack(c)
+	at, ways, err := rq.lookUpWithRecovery(c)
 	if held := pb.FindCredential(at.GetCredentials(), c.Way, c.Name); held != nil && req.UserId == "" { // Later accounts may be a thief's.
-		ways = slices.DeleteFunc(ways, func(w wayBack) bool { return w.Credential.AddedAt > held.AddedAt })
+		ways = slices.DeleteFunc(ways, func(w recoveryOption) bool { return w.Credential.AddedAt > held.AddedAt })
 	}
-	back := chosen(req, ways)
+	back := chosenAccount(req, ways)
 	switch in.user = at.user; {
 	case back != "":
-		return entry{user: back, first: in.first, replaces: cmp.Or(at.user, at.stale)}, nil
+		return signInAttempt{user: back, first: in.first, replaces: cmp.Or(at.user, at.stale)}, nil
 	case !req.TakeBack && !req.IgnoreFormer && len(ways) > 0:
 		offer := &pb.FormerOffer{OtherAccount: at.user != ""}
 		for _, w := range ways {
 			offer.Accounts = append(offer.Accounts, &pb.FormerOffer_Account{AddedAt: w.Credential.AddedAt, LeftAt: w.LeftAt})
 		}
-		return entry{offer: offer}, nil
-	case err != nil, c.Way == pb.Credential_OTHER_DEVICE, at.user != "" && !(req.SignUp && at.yields(c)):
+		return signInAttempt{offer: offer}, nil
+	case err != nil, c.Way == pb.Credential_OTHER_DEVICE, at.user != "" && !(req.SignUp && at.canRelease(c)):
 		return in, err
 	case req.TakeBack && req.UserId != "" && len(ways) > 0:
 		return in, errOtherAccount()
@@ -207,34 +209,34 @@ func (v *visit) entry(req *pb.FinishSignInRequest) (entry, error) {
 		return in, entity.Errorf(entity.NotFound, "this is in no account, and is the anchor of none that it has left")
 	case at.barred != nil:
 		return in, at.barred
-	case !user.CreateUsers.Of(v.Policy):
+	case !user.CreateUsers.Of(rq.Policy):
 		return in, entity.Errorf(entity.Denied, "you have no account here, and this server lets nobody sign up")
 	}
-	held, err := call[*pb.HoldNameResponse](v, v.as(v.newUserID(rand.Text())), &pb.HoldNameRequest{Name: c.Name, Replaces: cmp.Or(at.user, at.stale), Reserve: true})
-	return entry{user: held.GetUserId(), first: in.first, create: true}, err
+	held, err := call[*pb.HoldNameResponse](rq, rq.as(rq.newUserID(rand.Text())), &pb.HoldNameRequest{Name: c.Name, Replaces: cmp.Or(at.user, at.stale), Reserve: true})
+	return signInAttempt{user: held.GetUserId(), first: in.first, create: true}, err
 }
 
 // newUserID returns an id that says nothing about its user. 60 bits are more than their number has.
-func (v *visit) newUserID(from ...string) string {
+func (rq *request) newUserID(from ...string) string {
 	const letters = 12
-	return strings.ToLower(base32.StdEncoding.EncodeToString(v.tickets.mac("user", fmt.Appendf(nil, "%q %q", v.device, from)))[:letters])
+	return strings.ToLower(base32.StdEncoding.EncodeToString(rq.tickets.mac("user", fmt.Appendf(nil, "%q %q", rq.device, from)))[:letters])
 }
 
 // check checks the answer to a challenge. Only a passkey says whose it is.
-func (v *visit) check(proof *pb.Proof, userID string, uses ...pb.Ticket_Use) (in entry, err error) {
-	t, err := v.redeem(proof.GetChallenge(), uses...)
+func (rq *request) check(proof *pb.Proof, userID string, uses ...pb.Ticket_Use) (in signInAttempt, err error) {
+	t, err := rq.redeem(proof.GetChallenge(), uses...)
 	if err != nil {
 		return in, err
 	}
 	switch t.Use {
 	case pb.Ticket_PASSKEY:
-		return v.checkPasskey(t, proof.Answer, userID)
+		return rq.checkPasskey(t, proof.Answer, userID)
 	case pb.Ticket_CODE:
-		in.first, err = v.checkCode(t, proof.Answer)
+		in.first, err = rq.checkCode(t, proof.Answer)
 	case pb.Ticket_NEW_PASSKEY:
-		in.first, err = v.checkNewPasskey(t, proof.Answer)
+		in.first, err = rq.checkNewPasskey(t, proof.Answer)
 	case pb.Ticket_PROVIDER:
-		in.first, err = v.checkProvider(t, proof.Answer)
+		in.first, err = rq.checkProvider(t, proof.Answer)
 	case pb.Ticket_WAIT, pb.Ticket_APPROVAL:
 		in.first = t.Proves
 	}
@@ -243,12 +245,12 @@ func (v *visit) check(proof *pb.Proof, userID string, uses ...pb.Ticket_Use) (in
 
 // checkFor checks a further proof of a user. A password is the second one, if they have that. Each first
 // factor has guesses of its own, so that whoever has one cannot use up those that follow the anchor. first may be nil.
-func (v *visit) checkFor(userID string, first *pb.Credential, proof *pb.Proof) (*pb.Proved, error) {
+func (rq *request) checkFor(userID string, first *pb.Credential, proof *pb.Proof) (*pb.Proved, error) {
 	if proof.GetChallenge() != "" {
-		in, err := v.check(proof, userID, pb.Ticket_CODE, pb.Ticket_PASSKEY, pb.Ticket_PROVIDER)
+		in, err := rq.check(proof, userID, pb.Ticket_CODE, pb.Ticket_PASSKEY, pb.Ticket_PROVIDER)
 		return in.first, err
 	}
-	at, err := v.look(userID)
+	at, err := rq.loadAccount(userID)
 	if err != nil {
 		return nil, err
 	}
@@ -257,14 +259,14 @@ func (v *visit) checkFor(userID string, first *pb.Credential, proof *pb.Proof) (
 	if first.GetWay() != pb.Credential_OTHER_DEVICE { // Each link has another name.
 		after = first.GetName()
 	}
-	return v.checkPassword("of "+userID+" after "+after, at, way, proof.GetAnswer())
+	return rq.checkPassword("of "+userID+" after "+after, at, way, proof.GetAnswer())
 }
 
-func (v *visit) reset(req *pb.ResetSignInRequest) (*pb.ResetSignInResponse, error) {
-	t, err := v.redeem(req.Ticket, pb.Ticket_SECOND)
+func (rq *request) reset(req *pb.ResetSignInRequest) (*pb.ResetSignInResponse, error) {
+	t, err := rq.redeem(req.Ticket, pb.Ticket_SECOND)
 	if err != nil {
 		return nil, err
 	}
-	asked, err := call[*pb.AskResetResponse](v, v.as(t.UserId), &pb.AskResetRequest{First: t.Proves})
+	asked, err := call[*pb.AskResetResponse](rq, rq.as(t.UserId), &pb.AskResetRequest{First: t.Proves})
 	return &pb.ResetSignInResponse{ResetAt: asked.GetResetAt(), NumberOnly: asked.GetNumberOnly()}, err
 }

@@ -15,12 +15,12 @@ import (
 // roundedKm is how far a point moves at most when it is rounded to whole degrees.
 const roundedKm = 80
 
-// NetworkMaps say where networks are, and of which kind. No other server is asked.
-type NetworkMaps []*maxminddb.Reader
+// GeoIP say where networks are, and of which kind. No other server is asked.
+type GeoIP []*maxminddb.Reader
 
-// ReadNetworkMaps reads files in the format MaxMind DB. They are copied into memory: a mapped file would
+// ReadGeoIP reads files in the format MaxMind DB. They are copied into memory: a mapped file would
 // end the process if an update overwrote it.
-func ReadNetworkMaps(paths []string) (all NetworkMaps, err error) {
+func ReadGeoIP(paths []string) (all GeoIP, err error) {
 	for _, path := range paths {
 		file, err := os.ReadFile(path)
 		if err != nil {
@@ -35,8 +35,8 @@ func ReadNetworkMaps(paths []string) (all NetworkMaps, err error) {
 	return all, nil
 }
 
-// A network is what the maps know about an address. The fields are those of MaxMind and DB-IP.
-type network struct {
+// A geoRecord is what the maps know about an address. The fields are those of MaxMind and DB-IP.
+type geoRecord struct {
 	City struct {
 		Names map[string]string `maxminddb:"names"`
 	} `maxminddb:"city"`
@@ -52,18 +52,18 @@ type network struct {
 	Anonymous bool   `maxminddb:"is_anonymous"`
 }
 
-func (all NetworkMaps) find(address netip.Addr) (n network) {
+func (all GeoIP) find(address netip.Addr) (n geoRecord) {
 	for _, m := range all {
 		_ = m.Lookup(address.Unmap()).Decode(&n) // What one map cannot say stays unknown; people still sign in.
 	}
 	return n
 }
 
-func (n network) city() string {
+func (n geoRecord) city() string {
 	return strings.Trim(fmt.Sprintf("%.40s, %.2s", n.City.Names["en"], n.Country.Code), ", ")
 }
 
-func (n network) region() *pb.Region {
+func (n geoRecord) region() *pb.Region {
 	at := n.Location
 	if at == nil {
 		return nil

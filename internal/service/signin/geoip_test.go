@@ -49,14 +49,14 @@ func (a *app) lastSignIn() string {
 }
 
 func TestMapsNameTheCityAndFindWhatIsUnusual(t *testing.T) {
-	maps, err := ReadNetworkMaps([]string{
+	maps, err := ReadGeoIP([]string{
 		mapFile(t, city("Leeds", "GB", 53.8, -1.55), city("Sheffield", "GB", 53.38, -1.47), city("Sydney", "AU", -33.87, 151.21)),
 		mapFile(t, mm.Map{}, mm.Map{"autonomous_system_number": mm.Uint32(2856)}, mm.Map{}, mm.Map{"autonomous_system_number": mm.Uint32(16509)}, mm.Map{"is_anonymous": mm.Bool(true)}),
 	})
 	must(t, err)
-	w := newWorld(t)
-	w.tenant.Maps, w.tenant.DataCentres = maps, []string{"AS16509"}
-	w.Set(w.tenant)
+	fx := newFixture(t)
+	fx.tenant.GeoIP, fx.tenant.DataCentres = maps, []string{"AS16509"}
+	fx.Set(fx.tenant)
 	for i, c := range []struct {
 		network int
 		after   time.Duration
@@ -70,15 +70,15 @@ func TestMapsNameTheCityAndFindWhatIsUnusual(t *testing.T) {
 		{5, 0, " [NEW_DEVICE NEW_NETWORK]"},
 	} {
 		address := fmt.Sprintf("p%d@example.org", i)
-		w.stranger(0).signIn(address)
-		w.pass(c.after)
-		if got := w.stranger(c.network).signIn(address).lastSignIn(); got != c.want {
+		fx.stranger(0).signIn(address)
+		fx.advance(c.after)
+		if got := fx.stranger(c.network).signIn(address).lastSignIn(); got != c.want {
 			t.Errorf("from network %d after %v: %q, want %q", c.network, c.after, got, c.want)
 		}
 	}
-	ann := w.stranger(0).signIn(annMail)
+	ann := fx.stranger(0).signIn(annMail)
 	ann.do(&pb.RefreshRequest{RequestId: "1", RefreshToken: ann.tokens.RefreshToken})
-	_, link := w.stranger(2).shows()
+	_, link := fx.stranger(2).shows()
 	device, linked := ann.do(&pb.ListDevicesRequest{}).(*pb.ListDevicesResponse).Devices[0], ann.do(link).(*pb.ShowLinkResponse)
 	if device.City != "Leeds, GB" || linked.City != "Sydney, AU" {
 		t.Errorf("the device is in %q and the link from %q, want Leeds and Sydney", device.City, linked.City)
@@ -88,26 +88,26 @@ func TestMapsNameTheCityAndFindWhatIsUnusual(t *testing.T) {
 func TestATruncatedMapIsRefused(t *testing.T) {
 	path := mapFile(t, city("Leeds", "GB", 53.8, -1.55))
 	must(t, os.Truncate(path, 100))
-	if _, err := ReadNetworkMaps([]string{path}); err == nil {
+	if _, err := ReadGeoIP([]string{path}); err == nil {
 		t.Error("it was read")
 	}
 }
 
 func TestANewSIMCardHasToWaitEvenAtHome(t *testing.T) {
-	w, codes := newWorld(t), make(chan string, 1)
+	fx, codes := newFixture(t), make(chan string, 1)
 	var swapped atomic.Bool
 	hook := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		var sent struct{ Data letter }
+		var sent struct{ Data codeMessage }
 		_ = json.NewDecoder(r.Body).Decode(&sent) // Without a code the sign-in fails.
 		codes <- sent.Data.Code
 		fmt.Fprintf(out, `{"new_sim_card": %v}`, swapped.Load())
 	}))
 	defer hook.Close()
-	w.configure(Config{Phone: Phone{URL: hook.URL, Secret: "whsec_" + strings.Repeat("abcd", 8)}})
+	fx.configure(Config{Phone: Phone{URL: hook.URL, Secret: "whsec_" + strings.Repeat("abcd", 8)}})
 	lengths := map[int]bool{}
 	for _, swap := range []bool{false, false, true} {
 		swapped.Store(swap)
-		a := w.app()
+		a := fx.app()
 		sent := a.do(&pb.SendCodeRequest{To: annNumber}).(*pb.SendCodeResponse)
 		a.finish(with(&pb.Proof{Challenge: sent.Challenge, Answer: <-codes}))
 		if lengths[len(sent.Challenge)] = true; (a.list().TrustedAt != 0) != swap || len(lengths) > 1 {

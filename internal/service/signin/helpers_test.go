@@ -38,10 +38,10 @@ const (
 	password  = "correct horse"
 )
 
-// A world is a Desk with the real entities behind it, and a clock that a test can advance. Each call of
+// A fixture is a Desk with the real entities behind it, and a clock that a test can advance. Each call of
 // an entity takes a second.
-type world struct {
-	*Desk
+type fixture struct {
+	*Service
 	t      *testing.T
 	tenant Tenant
 	logged bytes.Buffer
@@ -53,8 +53,8 @@ type world struct {
 	stops  string   // the method before which the server stops, once
 }
 
-// newWorld returns a world with the limits of a real product.
-func newWorld(t *testing.T, keys ...any) *world {
+// newFixture returns a world with the limits of a real product.
+func newFixture(t *testing.T, keys ...any) *fixture {
 	t.Parallel()
 	policy, _ := entity.Profile("chatters")
 	for pair := range slices.Chunk(keys, 2) {
@@ -66,44 +66,44 @@ func newWorld(t *testing.T, keys ...any) *world {
 	must(t, err)
 	_, key, err := ed25519.GenerateKey(nil)
 	must(t, err)
-	w := &world{t: t, server: sim.NewServer(reg), tenant: Tenant{Config: Config{URL: page}, Name: "acme", Number: 1, Policy: &policy, Key: key}}
-	w.server.Policy(policy)
-	w.Desk = New(Deps{Registry: reg, Node: w, Steady: w.Now, Post: hooks.Post, Mailbox: &Mailbox{}, Log: slog.New(slog.NewTextHandler(&w.logged, nil))})
-	w.Set(w.tenant)
-	return w
+	fx := &fixture{t: t, server: sim.NewServer(reg), tenant: Tenant{Config: Config{URL: page}, Name: "acme", Number: 1, Policy: &policy, Key: key}}
+	fx.server.Policy(policy)
+	fx.Service = New(Deps{Registry: reg, Node: fx, Monotonic: fx.Now, Post: hooks.Post, Mailbox: &Mailbox{}, Log: slog.New(slog.NewTextHandler(&fx.logged, nil))})
+	fx.Set(fx.tenant)
+	return fx
 }
 
-func (w *world) configure(c Config) {
+func (fx *fixture) configure(c Config) {
 	c.URL = page
-	must(w.t, c.Validate())
-	w.tenant.Config = c
-	w.Set(w.tenant)
+	must(fx.t, c.Validate())
+	fx.tenant.Config = c
+	fx.Set(fx.tenant)
 }
 
-func (w *world) Submit(c *entity.Call, done func(entity.Result)) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.calls = append(w.calls, c.Method.Name)
-	w.heard = fmt.Appendln(w.heard, c.Req)
-	if c.Method.Name == w.stops {
-		w.stops = ""
+func (fx *fixture) Submit(c *entity.Call, done func(entity.Result)) {
+	fx.mu.Lock()
+	defer fx.mu.Unlock()
+	fx.calls = append(fx.calls, c.Method.Name)
+	fx.heard = fmt.Appendln(fx.heard, c.Req)
+	if c.Method.Name == fx.stops {
+		fx.stops = ""
 		done(entity.Result{Err: entity.Errorf(entity.Unknown, "the server has stopped")})
 		return
 	}
-	out, err := w.server.Call(c)
+	out, err := fx.server.Call(c)
 	if err != nil || out.Panic != "" {
-		w.t.Errorf("%s: %v %s", c.Method.Name, err, out.Panic)
+		fx.t.Errorf("%s: %v %s", c.Method.Name, err, out.Panic)
 	}
 	done(entity.Result{Reply: out.Reply, Err: out.Err})
 }
 
-func (w *world) Now() time.Time {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.server.Now()
+func (fx *fixture) Now() time.Time {
+	fx.mu.Lock()
+	defer fx.mu.Unlock()
+	return fx.server.Now()
 }
 
-func (w *world) pass(d time.Duration) { must(w.t, w.server.Advance(d)) }
+func (fx *fixture) advance(d time.Duration) { must(fx.t, fx.server.Advance(d)) }
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -114,19 +114,19 @@ func must(t testing.TB, err error) {
 
 // An app is one installation.
 type app struct {
-	*world
+	*fixture
 	is     *pb.Installation
 	from   netip.Addr
 	tokens *pb.Tokens // nil: it has not signed in
 }
 
-func (w *world) app() *app {
-	return &app{world: w, is: &pb.Installation{Secret: rand.Text(), Model: "Pixel"}, from: netip.MustParseAddr("192.0.2.1")}
+func (fx *fixture) app() *app {
+	return &app{fixture: fx, is: &pb.Installation{Secret: rand.Text(), Model: "Pixel"}, from: netip.MustParseAddr("192.0.2.1")}
 }
 
 // stranger returns an app in another network.
-func (w *world) stranger(n int) *app {
-	a := w.app()
+func (fx *fixture) stranger(n int) *app {
+	a := fx.app()
 	a.from = netip.AddrFrom4([4]byte{10, byte(n >> 8), byte(n), 1})
 	return a
 }
@@ -139,18 +139,18 @@ func (a *app) try(req proto.Message) (proto.Message, error) {
 	}
 	all := a.Registry.PublicMethods()
 	m := all[slices.IndexFunc(all, func(m *entity.Method) bool { return m.New().ProtoReflect().Descriptor() == r.Descriptor() })]
-	v := &visit{Desk: a.Desk, ctx: a.t.Context(), Visit: &httpapi.Visit{From: a.from, Cookie: func(string) string { return "" }}}
+	rq := &request{Service: a.Service, ctx: a.t.Context(), RequestInfo: &httpapi.RequestInfo{From: a.from, Cookie: func(string) string { return "" }}}
 	if !m.Open {
 		claims := a.claims()
-		v.Caller = entity.UserCaller(1, claims.User, claims.Device)
-		if _, err := call[proto.Message](v, v.Caller, &pb.ConnectDeviceRequest{IssuedAt: claims.IssuedAt}); err != nil {
+		rq.Caller = entity.UserCaller(1, claims.User, claims.Device)
+		if _, err := call[proto.Message](rq, rq.Caller, &pb.ConnectDeviceRequest{IssuedAt: claims.IssuedAt}); err != nil {
 			return nil, err
 		}
 	}
 	if m.Gateway {
-		return a.Answer(v.Visit, req)
+		return a.Answer(rq.RequestInfo, req)
 	}
-	return call[proto.Message](v, v.Caller, req)
+	return call[proto.Message](rq, rq.Caller, req)
 }
 
 func (a *app) claims() (c auth.Claims) {

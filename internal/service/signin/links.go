@@ -16,33 +16,33 @@ import (
 // linkMark is between the address of the web client and the ticket.
 const linkMark = "/#/settings/devices/"
 
-func (v *visit) useLink() *pb.UseLinkResponse {
-	return &pb.UseLinkResponse{Challenge: v.tickets.close(v.ticket(pb.Ticket_WAIT, v.approval(challenge(nil).Id)))}
+func (rq *request) useLink() *pb.UseLinkResponse {
+	return &pb.UseLinkResponse{Challenge: rq.tickets.seal(rq.ticket(pb.Ticket_WAIT, rq.approval(challenge(nil).Id)))}
 }
 
 // approval returns what the approval of a link proves.
-func (v *visit) approval(id uint64) *pb.Proved {
-	return &pb.Proved{Id: id, Credential: &pb.Credential{Way: pb.Credential_OTHER_DEVICE, Name: v.sealed("link", fmt.Sprint(id))}}
+func (rq *request) approval(id uint64) *pb.Proved {
+	return &pb.Proved{Id: id, Credential: &pb.Credential{Way: pb.Credential_OTHER_DEVICE, Name: rq.sealed("link", fmt.Sprint(id))}}
 }
 
 // link returns a link that is valid from now on. It has as little as possible, so that its QR code is
 // easy to read.
-func (v *visit) link(waits *pb.Proved) string {
-	device := fmt.Sprintf("%.40s", entity.DeviceName(v.installation.Model, v.installation.Os))
-	return v.url() + linkMark + v.tickets.close(v.ticket(pb.Ticket_LINK, &pb.Proved{Id: waits.Id}, device, v.network()))
+func (rq *request) link(waits *pb.Proved) string {
+	device := fmt.Sprintf("%.40s", entity.DeviceName(rq.installation.Model, rq.installation.Os))
+	return rq.url() + linkMark + rq.tickets.seal(rq.ticket(pb.Ticket_LINK, &pb.Proved{Id: waits.Id}, device, rq.network()))
 }
 
-func (v *visit) showLink(req *pb.ShowLinkRequest) (*pb.ShowLinkResponse, error) {
-	t, err := v.redeem(req.Link[strings.LastIndexByte(req.Link, '/')+1:], pb.Ticket_LINK)
+func (rq *request) showLink(req *pb.ShowLinkRequest) (*pb.ShowLinkResponse, error) {
+	t, err := rq.redeem(req.Link[strings.LastIndexByte(req.Link, '/')+1:], pb.Ticket_LINK)
 	if err != nil {
 		return nil, err
 	}
-	approves := v.approval(t.Proves.Id)
-	approves.Credential.Verifier = v.Caller.Device
+	approves := rq.approval(t.Proves.Id)
+	approves.Credential.Verifier = rq.Caller.Device
 	approves.Id = ^approves.Id                  // Approving and signing in are each possible once.
 	network, _ := netip.ParsePrefix(t.Notes[1]) // An unknown one is on no map.
 	return &pb.ShowLinkResponse{
-		Challenge: v.tickets.close(v.ticket(pb.Ticket_APPROVAL, approves)), Device: t.Notes[0], Network: t.Notes[1], Nearby: t.Notes[1] == v.network(),
-		City: v.Maps.find(network.Addr()).city(),
+		Challenge: rq.tickets.seal(rq.ticket(pb.Ticket_APPROVAL, approves)), Device: t.Notes[0], Network: t.Notes[1], Nearby: t.Notes[1] == rq.network(),
+		City: rq.GeoIP.find(network.Addr()).city(),
 	}, nil
 }

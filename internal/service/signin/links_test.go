@@ -20,8 +20,8 @@ func (a *app) reads(link *pb.ShowLinkRequest) *pb.AddCredentialRequest {
 }
 
 func TestALinkSignsInTheDeviceThatShowsItOnce(t *testing.T) {
-	w := newWorld(t)
-	ann, laptop, eve := w.app().signIn(annMail), w.app(), w.stranger(1).signIn("eve@example.org")
+	fx := newFixture(t)
+	ann, laptop, eve := fx.app().signIn(annMail), fx.app(), fx.stranger(1).signIn("eve@example.org")
 	waits, link := laptop.shows()
 	hers, his := ann.reads(link), eve.reads(link)
 	ann.refused(his, entity.Invalid)
@@ -33,7 +33,7 @@ func TestALinkSignsInTheDeviceThatShowsItOnce(t *testing.T) {
 	laptop.finish(with(waits))
 	laptop.inside(ann, true)
 	laptop.refused(&pb.SetPasswordRequest{Password: password}, entity.Denied) // It has proved nothing itself.
-	w.pass(15 * time.Second)
+	fx.advance(15 * time.Second)
 	ann.refused(link, entity.Expired)
 	ann.signOut(laptop)
 	laptop.finish(with(waits))
@@ -41,8 +41,8 @@ func TestALinkSignsInTheDeviceThatShowsItOnce(t *testing.T) {
 }
 
 func TestALinkDoesNotReplaceTheSecondFactor(t *testing.T) {
-	w := newWorld(t)
-	ann, laptop := w.app().signIn(annMail), w.app()
+	fx := newFixture(t)
+	ann, laptop := fx.app().signIn(annMail), fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
 	waits, link := laptop.shows()
 	ann.do(ann.reads(link))
@@ -53,11 +53,11 @@ func TestALinkDoesNotReplaceTheSecondFactor(t *testing.T) {
 }
 
 func TestLinkedDevicesBringNoMoreGuesses(t *testing.T) {
-	w := newWorld(t)
-	ann := w.app().signIn(annMail)
+	fx := newFixture(t)
+	ann := fx.app().signIn(annMail)
 	ann.do(&pb.SetPasswordRequest{Password: password})
 	linked := func() *app {
-		a := w.app()
+		a := fx.app()
 		waits, link := a.shows()
 		ann.do(ann.reads(link))
 		a.finish(with(waits))

@@ -43,16 +43,16 @@ func (t *tenant) relyingParty() (*webauthn.WebAuthn, error) {
 	return party, nil
 }
 
-// A keyring is an account as package webauthn needs it.
-type keyring struct {
+// A webAuthnUser is an account as package webauthn needs it.
+type webAuthnUser struct {
 	account
 	name string
 }
 
-func (k keyring) WebAuthnID() []byte          { return []byte(k.user) }
-func (k keyring) WebAuthnName() string        { return k.name }
-func (k keyring) WebAuthnDisplayName() string { return k.name }
-func (k keyring) WebAuthnCredentials() (all []webauthn.Credential) {
+func (k webAuthnUser) WebAuthnID() []byte          { return []byte(k.user) }
+func (k webAuthnUser) WebAuthnName() string        { return k.name }
+func (k webAuthnUser) WebAuthnDisplayName() string { return k.name }
+func (k webAuthnUser) WebAuthnCredentials() (all []webauthn.Credential) {
 	for _, c := range k.GetCredentials() {
 		var key webauthn.Credential
 		if c.Way == pb.Credential_PASSKEY && json.Unmarshal([]byte(c.Verifier), &key) == nil {
@@ -63,18 +63,18 @@ func (k keyring) WebAuthnCredentials() (all []webauthn.Credential) {
 }
 
 // ceremony returns the challenge and the options with which a browser uses or makes a passkey.
-func (v *visit) ceremony(use pb.Ticket_Use, session *webauthn.SessionData, options any) (string, string, error) {
+func (rq *request) ceremony(use pb.Ticket_Use, session *webauthn.SessionData, options any) (string, string, error) {
 	kept, err := json.Marshal(session)
 	if err != nil {
 		return "", "", err
 	}
 	shown, err := json.Marshal(options)
-	return v.tickets.close(v.ticket(use, challenge(&pb.Credential{Way: pb.Credential_PASSKEY}), string(kept))), string(shown), err
+	return rq.tickets.seal(rq.ticket(use, challenge(&pb.Credential{Way: pb.Credential_PASSKEY}), string(kept))), string(shown), err
 }
 
 // resume returns what is needed to check the answer to a ceremony.
-func (v *visit) resume(t *pb.Ticket) (party *webauthn.WebAuthn, session webauthn.SessionData, err error) {
-	if party, err = v.relyingParty(); err == nil {
+func (rq *request) resume(t *pb.Ticket) (party *webauthn.WebAuthn, session webauthn.SessionData, err error) {
+	if party, err = rq.relyingParty(); err == nil {
 		err = json.Unmarshal([]byte(t.Notes[0]), &session)
 	}
 	return party, session, err
@@ -82,71 +82,71 @@ func (v *visit) resume(t *pb.Ticket) (party *webauthn.WebAuthn, session webauthn
 
 var errPasskey = entity.Errorf(entity.Denied, "this passkey does not work here")
 
-func (v *visit) usePasskey() (*pb.UsePasskeyResponse, error) {
-	party, err := v.relyingParty()
+func (rq *request) usePasskey() (*pb.UsePasskeyResponse, error) {
+	party, err := rq.relyingParty()
 	if err != nil {
 		return nil, err
 	}
 	resp := &pb.UsePasskeyResponse{}
 	options, session, err := party.BeginDiscoverableLogin()
 	if err == nil {
-		resp.Challenge, resp.Options, err = v.ceremony(pb.Ticket_PASSKEY, session, options.Response)
+		resp.Challenge, resp.Options, err = rq.ceremony(pb.Ticket_PASSKEY, session, options.Response)
 	}
 	return resp, err
 }
 
 // checkPasskey checks a signature with the passkeys of a user. Without one, the passkey says whose it is.
-func (v *visit) checkPasskey(t *pb.Ticket, answer, userID string) (entry, error) {
-	party, session, err := v.resume(t)
+func (rq *request) checkPasskey(t *pb.Ticket, answer, userID string) (signInAttempt, error) {
+	party, session, err := rq.resume(t)
 	if err != nil {
-		return entry{}, err
+		return signInAttempt{}, err
 	}
 	signed, err := protocol.ParseCredentialRequestResponseBytes([]byte(answer))
 	if err != nil {
-		return entry{}, errPasskey
+		return signInAttempt{}, errPasskey
 	}
-	at, err := v.look(cmp.Or(userID, string(signed.Response.UserHandle)))
+	at, err := rq.loadAccount(cmp.Or(userID, string(signed.Response.UserHandle)))
 	if err != nil {
-		return entry{}, err
+		return signInAttempt{}, err
 	}
-	key, err := party.ValidateDiscoverableLogin(func(_, _ []byte) (webauthn.User, error) { return keyring{account: at}, nil }, session, signed)
+	key, err := party.ValidateDiscoverableLogin(func(_, _ []byte) (webauthn.User, error) { return webAuthnUser{account: at}, nil }, session, signed)
 	if err != nil {
-		return entry{}, errPasskey
+		return signInAttempt{}, errPasskey
 	}
-	t.Proves.Credential.Name, t.Proves.Credential.Uses = v.sealed("passkey", string(key.ID)), signed.Response.AuthenticatorData.Counter
-	return entry{user: at.user, first: t.Proves}, nil
+	t.Proves.Credential.Name, t.Proves.Credential.Uses = rq.sealed("passkey", string(key.ID)), signed.Response.AuthenticatorData.Counter
+	return signInAttempt{user: at.user, first: t.Proves}, nil
 }
 
-func (v *visit) newPasskey(req *pb.NewPasskeyRequest) (*pb.NewPasskeyResponse, error) {
-	party, err := v.relyingParty()
+func (rq *request) newPasskey(req *pb.NewPasskeyRequest) (*pb.NewPasskeyResponse, error) {
+	party, err := rq.relyingParty()
 	if err != nil {
 		return nil, err
 	}
-	at, err := v.look(v.Caller.User)
+	at, err := rq.loadAccount(rq.Caller.User)
 	if err != nil {
 		return nil, err
 	}
-	ring, resp := keyring{at, cmp.Or(req.Name, at.user)}, &pb.NewPasskeyResponse{}
+	ring, resp := webAuthnUser{at, cmp.Or(req.Name, at.user)}, &pb.NewPasskeyResponse{}
 	options, session, err := party.BeginRegistration(ring, webauthn.WithExclusions(webauthn.Credentials(ring.WebAuthnCredentials()).CredentialDescriptors()))
 	if err == nil {
-		resp.Challenge, resp.Options, err = v.ceremony(pb.Ticket_NEW_PASSKEY, session, options.Response)
+		resp.Challenge, resp.Options, err = rq.ceremony(pb.Ticket_NEW_PASSKEY, session, options.Response)
 	}
 	return resp, err
 }
 
 // checkNewPasskey keeps only what later signatures are checked with, and not who has made the device.
-func (v *visit) checkNewPasskey(t *pb.Ticket, answer string) (*pb.Proved, error) {
-	party, session, err := v.resume(t)
+func (rq *request) checkNewPasskey(t *pb.Ticket, answer string) (*pb.Proved, error) {
+	party, session, err := rq.resume(t)
 	if err != nil {
 		return nil, err
 	}
 	made, err := protocol.ParseCredentialCreationResponseBytes([]byte(answer))
-	if err != nil || !cheap(made.Response.AttestationObject.AuthData.AttData.CredentialPublicKey) {
+	if err != nil || !cheapToVerify(made.Response.AttestationObject.AuthData.AttData.CredentialPublicKey) {
 		return nil, errPasskey
 	}
 	// No attestation was asked for, and its certificates could have keys of any size.
 	made.Response.AttestationObject.Format, made.Response.AttestationObject.AttStatement = string(protocol.AttestationFormatNone), nil
-	key, err := party.CreateCredential(keyring{account: account{user: v.Caller.User}}, session, made)
+	key, err := party.CreateCredential(webAuthnUser{account: account{user: rq.Caller.User}}, session, made)
 	if err != nil {
 		return nil, errPasskey
 	}
@@ -155,12 +155,12 @@ func (v *visit) checkNewPasskey(t *pb.Ticket, answer string) (*pb.Proved, error)
 		return nil, errPasskey
 	}
 	c := t.Proves.Credential
-	c.Name, c.Verifier, c.Uses = v.sealed("passkey", string(key.ID)), string(public), key.Authenticator.SignCount
+	c.Name, c.Verifier, c.Uses = rq.sealed("passkey", string(key.ID)), string(public), key.Authenticator.SignCount
 	return t.Proves, nil
 }
 
-// cheap reports whether a public key is valid, and its signatures are quick to check.
-func cheap(public []byte) bool {
+// cheapToVerify reports whether a public key is valid, and its signatures are quick to check.
+func cheapToVerify(public []byte) bool {
 	key, err := webauthncose.ParsePublicKey(public)
 	rsa, _ := key.(webauthncose.RSAPublicKeyData)
 	return err == nil && new(big.Int).SetBytes(rsa.Modulus).BitLen() <= maxModulusBits

@@ -68,8 +68,8 @@ func (a *app) signs(k passkey) *pb.Proof {
 }
 
 func TestAPasskeyWorksOnlyHereAndOnlyForItsOwner(t *testing.T) {
-	w := newWorld(t)
-	ann, laptop, eve := w.app().signIn(annMail), w.app(), w.stranger(1).signIn("eve@example.org")
+	fx := newFixture(t)
+	ann, laptop, eve := fx.app().signIn(annMail), fx.app(), fx.stranger(1).signIn("eve@example.org")
 	_, add := ann.makes("https://evil.example")
 	ann.refused(add, entity.Denied)
 	hers, add := ann.makes(page)
@@ -100,7 +100,7 @@ func TestAPasskeyWorksOnlyHereAndOnlyForItsOwner(t *testing.T) {
 }
 
 func TestAPasskeyCannotMakeItsCheckExpensive(t *testing.T) {
-	eve := newWorld(t).app().signIn(annMail)
+	eve := newFixture(t).app().signIn(annMail)
 	rsa := func(bits int) map[int]any {
 		return map[int]any{1: 3, 3: -257, -1: bytes.Repeat([]byte{0xff}, bits/8), -2: []byte{1, 0, 1}}
 	}

@@ -17,8 +17,8 @@ import (
 )
 
 func TestAUsernameAndAPasswordAreAnAccount(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true)
-	ann, eve := w.app(), w.stranger(1)
+	fx := newFixture(t, "password_sign_up", true)
+	ann, eve := fx.app(), fx.stranger(1)
 	ann.refused(signUp(&pb.Proof{Name: "gardener", Answer: "short"}), entity.Invalid)
 	ann.finish(signUp(&pb.Proof{Name: "gardener", Answer: "caf\u00e9 au lait"}))
 	eve.refused(signUp(&pb.Proof{Name: "Gardener", Answer: password}), entity.Conflict)
@@ -35,31 +35,31 @@ func TestAUsernameAndAPasswordAreAnAccount(t *testing.T) {
 }
 
 func TestABreachedPasswordIsRefused(t *testing.T) {
-	w, hash := newWorld(t), fmt.Sprintf("%X", sha1.Sum([]byte(password)))
+	fx, hash := newFixture(t), fmt.Sprintf("%X", sha1.Sum([]byte(password)))
 	list := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/range/"+hash[:5] {
 			fmt.Fprintln(w, hash[5:]+":17")
 		}
 	}))
-	w.configure(Config{BreachedPasswords: list.URL + "/range/"})
-	ann := w.app().signIn(annMail)
+	fx.configure(Config{BreachedPasswords: list.URL + "/range/"})
+	ann := fx.app().signIn(annMail)
 	ann.refused(&pb.SetPasswordRequest{Password: password}, entity.Invalid)
 	ann.do(&pb.SetPasswordRequest{Password: password + "s"})
 	list.Close()
-	if ann.do(&pb.SetPasswordRequest{Password: password}); strings.Contains(w.logged.String(), hash[:5]) {
-		t.Errorf("the log says %s", &w.logged)
+	if ann.do(&pb.SetPasswordRequest{Password: password}); strings.Contains(fx.logged.String(), hash[:5]) {
+		t.Errorf("the log says %s", &fx.logged)
 	}
 }
 
 func TestTheSecondPasswordIsAskedForAndCanBeRecovered(t *testing.T) {
-	w := newWorld(t)
-	ann, laptop := w.app().signIn(annMail), w.app()
+	fx := newFixture(t)
+	ann, laptop := fx.app().signIn(annMail), fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: "the first one"})
 	ann.refused(&pb.SetPasswordRequest{Password: password, Second: true, Hint: "Correct Horse"}, entity.Invalid)
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
 	ann.refused(&pb.AddCredentialRequest{Proof: ann.code(annMail), Recovery: true}, entity.Conflict)
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code("spare@example.org"), Recovery: true})
-	w.app().signIn("spare@example.org").inside(ann, false)
+	fx.app().signIn("spare@example.org").inside(ann, false)
 
 	first := &pb.Proof{Name: annMail, Answer: "the first one"}
 	for _, other := range []*pb.Proof{first, laptop.code(annMail), laptop.code("eve@example.org"), nil} {
@@ -74,23 +74,23 @@ func TestTheSecondPasswordIsAskedForAndCanBeRecovered(t *testing.T) {
 }
 
 func TestAResetTakesAWeekAndAnyDeviceStopsIt(t *testing.T) {
-	w := newWorld(t)
-	ann, laptop := w.app().signIn(annMail), w.app()
+	fx := newFixture(t)
+	ann, laptop := fx.app().signIn(annMail), fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
 	for _, stopped := range []bool{true, false} {
 		laptop.do(&pb.ResetSignInRequest{Ticket: laptop.second(laptop.code(annMail), nil).Ticket})
-		w.pass(7*day - time.Hour)
+		fx.advance(7*day - time.Hour)
 		if laptop.signIn(annMail).inside(ann, false); ann.list().ResetAt == 0 {
 			t.Error("the other device does not see the reset")
 		}
 		ann.do(&pb.SetResetRequest{Wanted: !stopped})
-		w.pass(time.Hour)
+		fx.advance(time.Hour)
 		laptop.signIn(annMail).inside(ann, !stopped)
 	}
 }
 
 func TestARepeatedSignUpHasTheFirstResult(t *testing.T) {
-	ann := newWorld(t, "password_sign_up", true).app()
+	ann := newFixture(t, "password_sign_up", true).app()
 	first := ann.finish(signUp(gardener)).GetTokens()
 	if !ann.finish(signUp(gardener)).Created {
 		t.Error("the second reply does not say that the account is new")
@@ -101,31 +101,31 @@ func TestARepeatedSignUpHasTheFirstResult(t *testing.T) {
 }
 
 func TestASignUpThatStopsHalfWayLeavesAWholeAccount(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true)
-	w.stops = "Logins.Enter"
-	w.app().refused(signUp(gardener), entity.Unknown)
-	w.stranger(1).refused(signUp(&pb.Proof{Name: "gardener", Answer: "any other one"}), entity.Conflict)
-	ann := w.app()
+	fx := newFixture(t, "password_sign_up", true)
+	fx.stops = "Logins.Enter"
+	fx.app().refused(signUp(gardener), entity.Unknown)
+	fx.stranger(1).refused(signUp(&pb.Proof{Name: "gardener", Answer: "any other one"}), entity.Conflict)
+	ann := fx.app()
 	ann.finish(with(gardener))
 	ann.do(&pb.DeleteAccountRequest{UserId: ann.tokens.UserId})
 
-	w.stops = "Logins.Enter"
-	w.app().refused(signUp(gardener), entity.Unknown)
-	w.pass(183 * day) // Nobody comes back, so it ends like any idle account, after two weeks' notice.
-	w.pass(14 * day)
-	if !w.app().finish(signUp(&pb.Proof{Name: "gardener", Answer: "any other one"})).Created {
+	fx.stops = "Logins.Enter"
+	fx.app().refused(signUp(gardener), entity.Unknown)
+	fx.advance(183 * day) // Nobody comes back, so it ends like any idle account, after two weeks' notice.
+	fx.advance(14 * day)
+	if !fx.app().finish(signUp(&pb.Proof{Name: "gardener", Answer: "any other one"})).Created {
 		t.Error("the account is not new")
 	}
 }
 
 func TestAHashIsOfNoUseWithoutThePepperOfItsTenant(t *testing.T) {
-	w := newWorld(t)
-	ann := w.app().signIn(annMail)
+	fx := newFixture(t)
+	ann := fx.app().signIn(annMail)
 	ann.do(&pb.SetPasswordRequest{Password: password})
-	in := func(n entity.Tenant) *visit {
-		return &visit{Desk: w.Desk, ctx: t.Context(), tenant: &tenant{Tenant: Tenant{Number: n}}, device: "phone"}
+	in := func(n entity.Tenant) *request {
+		return &request{Service: fx.Service, ctx: t.Context(), tenant: &tenant{Tenant: Tenant{Number: n}}, device: "phone"}
 	}
-	at, err := in(1).look(ann.tokens.UserId)
+	at, err := in(1).loadAccount(ann.tokens.UserId)
 	must(t, err)
 	hash := pb.FindCredential(at.Credentials, pb.Credential_PASSWORD, "").Verifier
 	for i, tried := range []string{in(1).peppered(password), in(2).peppered(password), password} {
@@ -136,8 +136,8 @@ func TestAHashIsOfNoUseWithoutThePepperOfItsTenant(t *testing.T) {
 }
 
 func TestAFreeUsernameSignsInButIsNoNumber(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true, "free_usernames", true)
-	ann, laptop := w.app(), w.app()
+	fx := newFixture(t, "password_sign_up", true, "free_usernames", true)
+	ann, laptop := fx.app(), fx.app()
 	ann.refused(signUp(&pb.Proof{Name: "13800138000", Answer: password}), entity.Invalid)
 	ann.finish(signUp(&pb.Proof{Name: "1.Ann-B", Answer: password}))
 	laptop.finish(with(&pb.Proof{Name: "1.ANN-b", Answer: password}))
@@ -145,7 +145,7 @@ func TestAFreeUsernameSignsInButIsNoNumber(t *testing.T) {
 }
 
 func TestAFewAddressesDoNotStopThePasswordsOfOthers(t *testing.T) {
-	h := newHashing()
+	h := newHashPool()
 	from := func(n int) netip.Addr { return netip.AddrFrom4([4]byte{198, byte(n), 0, 1}) }
 	h.cores = make(chan struct{}, 1000) // So that all who get a place show it at once.
 	settled, end := make(chan bool), make(chan struct{})
@@ -169,7 +169,7 @@ func TestAFewAddressesDoNotStopThePasswordsOfOthers(t *testing.T) {
 }
 
 func TestAnObviousPasswordIsRefused(t *testing.T) {
-	ann := newWorld(t, "password_sign_up", true).app()
+	ann := newFixture(t, "password_sign_up", true).app()
 	ann.refused(signUp(&pb.Proof{Name: "ann_of_the_garden", Answer: "Ann_of_the_garden"}), entity.Invalid)
 	ann.finish(signUp(&pb.Proof{Name: "ann_of_the_garden", Answer: password}))
 	for _, guess := range []string{"Ann_of_the_garden", "@ann_of_the_garden ", "ａnn_of_the_garden", "12345678", "Password1", "qwertyuiop", "ababababab", "１２３４５６７８", "987654321", "0123456789", "abcdefgh", "12341234", "Jennifer", "chocolate", "drowssap", "йцукенгшщз"} {

@@ -24,16 +24,16 @@ func (a *app) hasNumber(want string) {
 }
 
 func TestANewNumberNeedsBothCodesAndTheSecondFactor(t *testing.T) {
-	w := newWorld(t)
-	ann := w.app().signIn(annNumber)
+	fx := newFixture(t)
+	ann := fx.app().signIn(annNumber)
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
-	w.pass(time.Hour)
+	fx.advance(time.Hour)
 	add, second := &pb.AddCredentialRequest{Proof: ann.code(newNumber)}, &pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}}
 	ann.do(second)
 	ann.refused(add, entity.Denied)
 	ann.refused(&pb.ConfirmIdentityRequest{Proof: add.Proof, Number: true}, entity.Denied)
 
-	w.pass(time.Hour)
+	fx.advance(time.Hour)
 	add.Proof = ann.code(newNumber)
 	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.code(annNumber), Number: true})
 	ann.refused(add, entity.Denied)
@@ -59,11 +59,11 @@ func TestWhoeverHasLostTheirNumberWaitsAWeekForTheNewOne(t *testing.T) {
 		"unless another account gets it": func(ann, _ *app) { ann.app().signIn(newNumber) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
-			laptop, ann := w.app().signIn(annNumber), w.app().signIn(annNumber)
-			w.pass(time.Hour)
+			fx := newFixture(t)
+			laptop, ann := fx.app().signIn(annNumber), fx.app().signIn(annNumber)
+			fx.advance(time.Hour)
 			ann.do(&pb.AddCredentialRequest{Proof: ann.code(newNumber), NumberLost: true})
-			w.pass(7*day - time.Hour)
+			fx.advance(7*day - time.Hour)
 			if laptop.hasNumber("+44…23"); laptop.list().NewNumber.GetLabel() != "+44…56" {
 				t.Error("the other device does not see the change")
 			}
@@ -72,19 +72,19 @@ func TestWhoeverHasLostTheirNumberWaitsAWeekForTheNewOne(t *testing.T) {
 				stop(ann, laptop)
 				want = "+44…23"
 			}
-			w.pass(time.Hour)
+			fx.advance(time.Hour)
 			if laptop.hasNumber(want); laptop.list().NewNumber != nil {
 				t.Error("a number still waits")
 			}
-			w.app().signIn(newNumber).inside(laptop, stop == nil)
+			fx.app().signIn(newNumber).inside(laptop, stop == nil)
 		})
 	}
 }
 
 func TestALostNumberIsNoWayAroundTheOtherChecks(t *testing.T) {
-	w := newWorld(t)
-	ann, eve := w.app().signIn(annNumber), w.stranger(1).signIn(annNumber)
-	w.pass(time.Hour)
+	fx := newFixture(t)
+	ann, eve := fx.app().signIn(annNumber), fx.stranger(1).signIn(annNumber)
+	fx.advance(time.Hour)
 	lost := func(a *app) *pb.AddCredentialRequest {
 		return &pb.AddCredentialRequest{Proof: a.code(newNumber), NumberLost: true}
 	}
@@ -96,13 +96,13 @@ func TestALostNumberIsNoWayAroundTheOtherChecks(t *testing.T) {
 
 	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.code(annNumber)})
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annMail)})
-	w.pass(time.Hour)
+	fx.advance(time.Hour)
 	req = lost(ann)
 	ann.refused(req, entity.Denied) // She can confirm with her address.
 	ann.do(&pb.ConfirmIdentityRequest{Proof: ann.code(annMail)})
 	ann.do(&pb.RemoveCredentialRequest{Id: 1})
 	ann.do(&pb.AddCredentialRequest{Proof: req.Proof})
 	ann.hasNumber("")
-	w.pass(7 * day)
+	fx.advance(7 * day)
 	ann.hasNumber("+44…56")
 }

@@ -19,29 +19,29 @@ import (
 	"kith/internal/legal/processors"
 )
 
-// web is the client for the services that an operator has named.
-var web = &http.Client{Timeout: patience}
+// httpClient is the client for the services that an operator has named.
+var httpClient = &http.Client{Timeout: requestTimeout}
 
 // A provider is asked for its addresses when it is first needed, so the server also starts while it is
 // down.
 type provider struct {
 	Provider
-	outside
+	upstream
 	found atomic.Pointer[oidc.Provider]
 }
 
-// ask calls do with the settings of the provider that a ticket names. Kith asks for no address and no
+// withProvider calls do with the settings of the provider that a ticket names. Kith asks for no address and no
 // name, only for who it is.
-func (v *visit) ask(t *pb.Ticket, do func(context.Context, *provider, *oauth2.Config) error) error {
-	p, back := v.providers[t.Notes[0]], t.Notes[1]
+func (rq *request) withProvider(t *pb.Ticket, do func(context.Context, *provider, *oauth2.Config) error) error {
+	p, back := rq.providers[t.Notes[0]], t.Notes[1]
 	switch {
 	case p == nil:
 		return entity.Errorf(entity.NotFound, "there is no such provider; SignIn.Ways lists them")
-	case back != v.url()+"/" && !slices.Contains(p.ReturnURLs, back):
+	case back != rq.url()+"/" && !slices.Contains(p.ReturnURLs, back):
 		return entity.Errorf(entity.Invalid, "return_to is not among the return_urls of this provider")
 	}
-	return v.reach(p.outside, func(ctx context.Context) error {
-		if ctx = oidc.ClientContext(ctx, web); p.found.Load() == nil {
+	return rq.callUpstream(p.upstream, func(ctx context.Context) error {
+		if ctx = oidc.ClientContext(ctx, httpClient); p.found.Load() == nil {
 			found, err := oidc.NewProvider(ctx, p.Issuer)
 			if err != nil {
 				return err
@@ -55,16 +55,16 @@ func (v *visit) ask(t *pb.Ticket, do func(context.Context, *provider, *oauth2.Co
 }
 
 // secrets returns what ties the provider's answer to a ticket.
-func (v *visit) secrets(t *pb.Ticket) (state, nonce, verifier string) {
-	text := func(purpose string) string { return encoding.EncodeToString(v.tickets.derive("provider "+purpose, t)) }
+func (rq *request) secrets(t *pb.Ticket) (state, nonce, verifier string) {
+	text := func(purpose string) string { return encoding.EncodeToString(rq.tickets.derive("provider "+purpose, t)) }
 	return text("state"), text("nonce"), text("verifier")
 }
 
-func (v *visit) useProvider(req *pb.UseProviderRequest) (*pb.UseProviderResponse, error) {
-	t := v.ticket(pb.Ticket_PROVIDER, challenge(&pb.Credential{Way: pb.Credential_PROVIDER}), req.Provider, cmp.Or(req.ReturnTo, v.url()+"/"))
-	resp := &pb.UseProviderResponse{Challenge: v.tickets.close(t)}
-	return resp, v.ask(t, func(_ context.Context, _ *provider, client *oauth2.Config) error {
-		state, nonce, verifier := v.secrets(t)
+func (rq *request) useProvider(req *pb.UseProviderRequest) (*pb.UseProviderResponse, error) {
+	t := rq.ticket(pb.Ticket_PROVIDER, challenge(&pb.Credential{Way: pb.Credential_PROVIDER}), req.Provider, cmp.Or(req.ReturnTo, rq.url()+"/"))
+	resp := &pb.UseProviderResponse{Challenge: rq.tickets.seal(t)}
+	return resp, rq.withProvider(t, func(_ context.Context, _ *provider, client *oauth2.Config) error {
+		state, nonce, verifier := rq.secrets(t)
 		resp.Url = client.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier))
 		added, err := url.ParseQuery(strings.TrimPrefix(resp.Url, client.Endpoint.AuthURL)[1:]) // After what the provider has asked for itself.
 		return cmp.Or(err, processors.SignIn.Admit(added))
@@ -73,10 +73,10 @@ func (v *visit) useProvider(req *pb.UseProviderRequest) (*pb.UseProviderResponse
 
 // checkProvider takes the address to which a provider has sent somebody back. Their name here is the
 // issuer with the subject, never a mail address that the provider claims. Its tokens are not kept.
-func (v *visit) checkProvider(t *pb.Ticket, answer string) (*pb.Proved, error) {
-	return t.Proves, v.ask(t, func(ctx context.Context, p *provider, client *oauth2.Config) error {
+func (rq *request) checkProvider(t *pb.Ticket, answer string) (*pb.Proved, error) {
+	return t.Proves, rq.withProvider(t, func(ctx context.Context, p *provider, client *oauth2.Config) error {
 		denied := entity.Errorf(entity.Denied, "%s has not confirmed who you are; begin again", p.Title)
-		state, nonce, verifier := v.secrets(t)
+		state, nonce, verifier := rq.secrets(t)
 		back, err := url.Parse(answer)
 		if err != nil {
 			return denied
@@ -95,11 +95,11 @@ func (v *visit) checkProvider(t *pb.Ticket, answer string) (*pb.Proved, error) {
 			return err
 		}
 		signed, _ := tokens.Extra("id_token").(string)
-		id, err := p.found.Load().Verifier(&oidc.Config{ClientID: p.ClientID, Now: v.Node.Now}).Verify(ctx, signed)
+		id, err := p.found.Load().Verifier(&oidc.Config{ClientID: p.ClientID, Now: rq.Node.Now}).Verify(ctx, signed)
 		if err != nil || id.Nonce != nonce || id.Subject == "" {
 			return denied
 		}
-		t.Proves.Credential.Name, t.Proves.Credential.Label = v.sealed("subject", p.Issuer, id.Subject), p.Title
+		t.Proves.Credential.Name, t.Proves.Credential.Label = rq.sealed("subject", p.Issuer, id.Subject), p.Title
 		return nil
 	})
 }

@@ -19,9 +19,9 @@ import (
 	"kith/actors/pb"
 )
 
-// liar starts a provider whose codes are the claims that it then signs. The stories of the web client sign
+// fakeProvider starts a provider whose codes are the claims that it then signs. The stories of the web client sign
 // in at a real one.
-func liar(t *testing.T) Provider {
+func fakeProvider(t *testing.T) Provider {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	must(t, err)
 	keys := &oidctest.Server{PublicKeys: []oidctest.PublicKey{{PublicKey: key.Public(), KeyID: "1", Algorithm: oidc.RS256}}}
@@ -54,9 +54,9 @@ func (a *app) returns(provider string, except map[string]any) *pb.Proof {
 }
 
 func TestAProviderIsLinkedByIssuerAndSubjectNeverByMail(t *testing.T) {
-	w, good := newWorld(t), liar(t)
-	w.configure(Config{Providers: map[string]Provider{"good": good, "evil": liar(t)}})
-	ann, laptop, eve := w.app().signIn(annMail), w.app(), w.stranger(1)
+	fx, good := newFixture(t), fakeProvider(t)
+	fx.configure(Config{Providers: map[string]Provider{"good": good, "evil": fakeProvider(t)}})
+	ann, laptop, eve := fx.app().signIn(annMail), fx.app(), fx.stranger(1)
 	ann.do(&pb.AddCredentialRequest{Proof: ann.returns("good", nil)})
 	laptop.finish(with(laptop.returns("good", nil)))
 	laptop.inside(ann, true)

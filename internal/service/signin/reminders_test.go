@@ -40,13 +40,13 @@ func TestABorrowedPhoneCannotEndAWarningForGood(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
-			eve, ann := steal(w.app().signIn(annMail))
+			fx := newFixture(t)
+			eve, ann := steal(fx.app().signIn(annMail))
 			ann.accepts(eve)
 			ann.warnedOf(eve, false)
-			w.pass(day)
+			fx.advance(day)
 			friend := eve.links()
-			w.pass(day)
+			fx.advance(day)
 			eve.accepts(eve)
 			friend.accepts(eve)
 			friend.warnedOf(eve, false)
@@ -58,25 +58,25 @@ func TestABorrowedPhoneCannotEndAWarningForGood(t *testing.T) {
 }
 
 func TestAThiefWhoLeavesDoesNotTakeTheReminderAlong(t *testing.T) {
-	w := newWorld(t)
-	ann, eve := w.app().signIn(annMail), w.app().signIn(annMail)
+	fx := newFixture(t)
+	ann, eve := fx.app().signIn(annMail), fx.app().signIn(annMail)
 	ann.accepts(eve)
-	w.stranger(1).refused(&pb.RefreshRequest{RequestId: "1", RefreshToken: eve.tokens.RefreshToken}, entity.Unauthorized)
-	w.pass(3 * time.Hour)
+	fx.stranger(1).refused(&pb.RefreshRequest{RequestId: "1", RefreshToken: eve.tokens.RefreshToken}, entity.Unauthorized)
+	fx.advance(3 * time.Hour)
 	ann.warnedOf(eve, true)
 }
 
 func TestTheOwnerAnswersAReminderOnceForAllDevices(t *testing.T) {
-	w := newWorld(t)
-	ann := w.app().signIn(annMail)
+	fx := newFixture(t)
+	ann := fx.app().signIn(annMail)
 	laptop := ann.links()
-	w.pass(3*time.Hour - time.Minute)
+	fx.advance(3*time.Hour - time.Minute)
 	ann.warnedOf(laptop, false)
-	w.pass(time.Minute)
+	fx.advance(time.Minute)
 	ann.warnedOf(laptop, true)
 	ann.accepts(laptop)
 	tablet := ann.links()
-	w.pass(day)
+	fx.advance(day)
 	laptop.accepts(tablet)
 	for _, a := range []*app{ann, laptop, tablet} {
 		if left := a.list().Unusual; len(left) > 0 {

@@ -33,13 +33,13 @@ import (
 )
 
 const (
-	// patience bounds a request, with everything that it waits for. 8 s: less than clients wait.
-	patience = 8 * time.Second
-	// maxOutside bounds the requests of a tenant that wait for one other server. Without it a mail server
+	// requestTimeout bounds a request, with everything that it waits for. 8 s: less than clients wait.
+	requestTimeout = 8 * time.Second
+	// maxUpstreamRequests bounds the requests of a tenant that wait for one other server. Without it a mail server
 	// that hangs would take all connections.
-	maxOutside = 16
-	// leastSecret and mostSecret bound the secret of an installation. 22 characters hold 128 bits.
-	leastSecret, mostSecret = 22, 128
+	maxUpstreamRequests = 16
+	// minSecretLength and maxSecretLength bound the secret of an installation. 22 characters hold 128 bits.
+	minSecretLength, maxSecretLength = 22, 128
 )
 
 // A Node runs calls. host.Host is one.
@@ -50,13 +50,13 @@ type Node interface {
 
 // Deps are the dependencies of a Desk.
 type Deps struct {
-	Registry *entity.Registry
-	Node     Node
-	Secret   entity.Secret    // of the store: for names and passwords, which a backup must keep
-	Steady   func() time.Time // for limits
-	Post     func(ctx context.Context, hook outbound.Webhook, id string, body []byte) (answer []byte, err error)
-	Mailbox  *Mailbox // takes the codes that nothing else sends; nil except on a development server
-	Log      *slog.Logger
+	Registry  *entity.Registry
+	Node      Node
+	Secret    entity.Secret    // of the store: for names and passwords, which a backup must keep
+	Monotonic func() time.Time // for limits
+	Post      func(ctx context.Context, hook outbound.Webhook, id string, body []byte) (answer []byte, err error)
+	Mailbox   *Mailbox // takes the codes that nothing else sends; nil except on a development server
+	Log       *slog.Logger
 }
 
 // A Tenant is a tenant whose people sign in here.
@@ -66,16 +66,16 @@ type Tenant struct {
 	Number   entity.Tenant
 	Policy   *entity.Policy
 	Audience string
-	Maps     NetworkMaps
+	GeoIP    GeoIP
 	Key      ed25519.PrivateKey // signs tokens. It is in no backup, so codes and tickets depend on it, too
 	Page     func() string      // the address of the web client, if Config.URL is empty
 }
 
-// A Desk is where people sign in. It is safe for concurrent use.
-type Desk struct {
+// A Service is where people sign in. It is safe for concurrent use.
+type Service struct {
 	Deps
-	hashing *hashing
-	budgets budgets
+	hashPool *hashPool
+	budgets  budgets
 
 	mu      sync.RWMutex // guards tenants
 	tenants map[entity.Tenant]*tenant
@@ -84,122 +84,122 @@ type Desk struct {
 // A tenant never changes; Set replaces it.
 type tenant struct {
 	Tenant
-	tickets                  tickets
-	providers                map[string]*provider
-	mailing, texting, asking outside
+	tickets                                     ticketCodec
+	providers                                   map[string]*provider
+	mailUpstream, phoneUpstream, breachUpstream upstream
 }
 
 // New returns a Desk without tenants.
-func New(deps Deps) *Desk {
-	return &Desk{Deps: deps, hashing: newHashing(), budgets: newBudgets(), tenants: map[entity.Tenant]*tenant{}}
+func New(deps Deps) *Service {
+	return &Service{Deps: deps, hashPool: newHashPool(), budgets: newBudgets(), tenants: map[entity.Tenant]*tenant{}}
 }
 
 // Set adds a tenant, or changes its settings.
-func (d *Desk) Set(t Tenant) {
+func (s *Service) Set(t Tenant) {
 	ready := &tenant{
-		Tenant: t, tickets: newTickets(t.Key.Seed()), providers: map[string]*provider{},
-		mailing: newOutside("the mail server"), texting: newOutside("the service for SMS and calls"), asking: newOutside("the list of breached passwords"),
+		Tenant: t, tickets: newTicketCodec(t.Key.Seed()), providers: map[string]*provider{},
+		mailUpstream: newUpstream("the mail server"), phoneUpstream: newUpstream("the service for SMS and calls"), breachUpstream: newUpstream("the list of breached passwords"),
 	}
 	for name, p := range t.Providers {
 		p.Title = cmp.Or(p.Title, name)
-		ready.providers[name] = &provider{Provider: p, outside: newOutside(p.Title)}
+		ready.providers[name] = &provider{Provider: p, upstream: newUpstream(p.Title)}
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.tenants[t.Number] = ready
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.tenants[t.Number] = ready
 }
 
-// A visit is one request.
-type visit struct {
-	*Desk
+// A request is one request.
+type request struct {
+	*Service
 	*tenant
-	*httpapi.Visit
+	*httpapi.RequestInfo
 	ctx          context.Context
 	installation *pb.Installation // may be nil for somebody who has a token
 	device       string           // of the installation
 }
 
-// Answer implements httpapi.Desk.
-func (d *Desk) Answer(from *httpapi.Visit, req proto.Message) (proto.Message, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+// Answer implements httpapi.Handler.
+func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	v := &visit{Desk: d, Visit: from, ctx: ctx}
+	rq := &request{Service: s, RequestInfo: from, ctx: ctx}
 	if ways, ok := req.(*pb.SignInWaysRequest); ok {
-		return v.ways(ways), nil
+		return rq.methods(ways), nil
 	}
-	if err := v.admit(req); err != nil {
+	if err := rq.admit(req); err != nil {
 		return nil, err
 	}
 	switch req := req.(type) {
 	case *pb.SendCodeRequest:
-		return v.sendCode(req)
+		return rq.sendCode(req)
 	case *pb.UsePasskeyRequest:
-		return v.usePasskey()
+		return rq.usePasskey()
 	case *pb.UseProviderRequest:
-		return v.useProvider(req)
+		return rq.useProvider(req)
 	case *pb.UseLinkRequest:
-		return v.useLink(), nil
+		return rq.useLink(), nil
 	case *pb.FinishSignInRequest:
-		return v.finish(req)
+		return rq.finish(req)
 	case *pb.ResetSignInRequest:
-		return v.reset(req)
+		return rq.reset(req)
 	case *pb.RefreshRequest:
-		return v.refresh(req)
+		return rq.refresh(req)
 	case *pb.ConfirmIdentityRequest:
-		return v.confirm(req)
+		return rq.confirm(req)
 	case *pb.StopTakeBackRequest:
-		return v.stopTakeBack(req)
+		return rq.stopTakeBack(req)
 	case *pb.AddCredentialRequest:
-		return v.add(req)
+		return rq.add(req)
 	case *pb.NewPasskeyRequest:
-		return v.newPasskey(req)
+		return rq.newPasskey(req)
 	case *pb.SetPasswordRequest:
-		return v.setPassword(req)
+		return rq.setPassword(req)
 	case *pb.ShowLinkRequest:
-		return v.showLink(req)
+		return rq.showLink(req)
 	case *pb.UserTokenRequest:
-		return v.userToken(req)
+		return rq.userToken(req)
 	}
 	return nil, fmt.Errorf("nothing answers a %T", req)
 }
 
 // admit finds the tenant and the device of a request, and counts it.
-func (v *visit) admit(req proto.Message) error {
+func (rq *request) admit(req proto.Message) error {
 	if r, ok := req.(interface{ GetInstallation() *pb.Installation }); ok {
-		v.installation = r.GetInstallation()
+		rq.installation = r.GetInstallation()
 	}
-	if v.tenant = v.find(v.installation.GetTenant()); v.tenant == nil {
+	if rq.tenant = rq.findTenant(rq.installation.GetTenant()); rq.tenant == nil {
 		return entity.Errorf(entity.Unsupported, `this needs a tenant with accounts = "kith"; if there are several, name one in installation.tenant`)
 	}
-	secret := v.installation.GetSecret()
+	secret := rq.installation.GetSecret()
 	switch {
-	case v.installation == nil && v.Caller.Tenant != 0:
-		v.device = v.Caller.Device
-	case len(secret) < leastSecret || len(secret) > mostSecret:
-		return entity.Errorf(entity.Invalid, "installation.secret must be %d to %d random characters, which the app keeps", leastSecret, mostSecret)
+	case rq.installation == nil && rq.Caller.Tenant != 0:
+		rq.device = rq.Caller.Device
+	case len(secret) < minSecretLength || len(secret) > maxSecretLength:
+		return entity.Errorf(entity.Invalid, "installation.secret must be %d to %d random characters, which the app keeps", minSecretLength, maxSecretLength)
 	default:
-		if strings.ContainsFunc(v.installation.Model+v.installation.Os, user.IsLayoutControl) { // The owner reads them before they let it in.
+		if strings.ContainsFunc(rq.installation.Model+rq.installation.Os, user.IsLayoutControl) { // The owner reads them before they let it in.
 			return entity.Errorf(entity.Invalid, "installation.model and os must not contain control characters")
 		}
-		v.device = v.sealed("installation", secret)[1:]
+		rq.device = rq.sealed("installation", secret)[1:]
 	}
-	if _, refreshes := req.(*pb.RefreshRequest); refreshes || v.Caller.Key() != "" {
+	if _, refreshes := req.(*pb.RefreshRequest); refreshes || rq.Caller.Key() != "" {
 		return nil // They have limits of their own.
 	}
-	return v.spend(v.requests())
+	return rq.spend(rq.requestBudget())
 }
 
-// find returns the tenant of the caller, or else the one with a name, or else the only one of this server
+// findTenant returns the tenant of the caller, or else the one with a name, or else the only one of this server
 // or of this host name. It may be nil.
-func (v *visit) find(name string) *tenant {
-	v.mu.RLock()
-	defer v.mu.RUnlock()
-	if v.Caller.Tenant != 0 {
-		return v.tenants[v.Caller.Tenant]
+func (rq *request) findTenant(name string) *tenant {
+	rq.mu.RLock()
+	defer rq.mu.RUnlock()
+	if rq.Caller.Tenant != 0 {
+		return rq.tenants[rq.Caller.Tenant]
 	}
 	var found []*tenant
-	for _, t := range v.tenants {
-		if t.Name == name || name == "" && (len(v.tenants) == 1 || t.host() == v.Host) {
+	for _, t := range rq.tenants {
+		if t.Name == name || name == "" && (len(rq.tenants) == 1 || t.host() == rq.Host) {
 			found = append(found, t)
 		}
 	}
@@ -209,19 +209,19 @@ func (v *visit) find(name string) *tenant {
 	return found[0]
 }
 
-func (v *visit) ways(req *pb.SignInWaysRequest) *pb.SignInWaysResponse {
-	if v.tenant = v.find(req.Tenant); v.tenant == nil {
+func (rq *request) methods(req *pb.SignInWaysRequest) *pb.SignInWaysResponse {
+	if rq.tenant = rq.findTenant(req.Tenant); rq.tenant == nil {
 		return &pb.SignInWaysResponse{}
 	}
-	_, noPasskeys := v.relyingParty()
+	_, noPasskeys := rq.relyingParty()
 	resp := &pb.SignInWaysResponse{
-		Mail: v.sends(byMail), Sms: v.sends(bySMS), Call: v.sends(byCall), Passkeys: noPasskeys == nil,
-		PasswordSignUp: passwordSignUp.Of(v.Policy) && user.CreateUsers.Of(v.Policy), Url: v.url(),
+		Mail: rq.canSend(byMail), Sms: rq.canSend(bySMS), Call: rq.canSend(byCall), Passkeys: noPasskeys == nil,
+		PasswordSignUp: passwordSignUp.Of(rq.Policy) && user.CreateUsers.Of(rq.Policy), Url: rq.url(),
 	}
-	for _, name := range slices.Sorted(maps.Keys(v.providers)) {
-		resp.Providers = append(resp.Providers, &pb.ProviderItem{Provider: name, Title: v.providers[name].Title})
+	for _, name := range slices.Sorted(maps.Keys(rq.providers)) {
+		resp.Providers = append(resp.Providers, &pb.ProviderItem{Provider: name, Title: rq.providers[name].Title})
 	}
-	if v.Mailbox != nil {
+	if rq.Mailbox != nil {
 		resp.Codes = MailboxPath
 	}
 	return resp
@@ -243,89 +243,89 @@ func (t *tenant) host() string {
 	return u.Hostname()
 }
 
-func (v *visit) sealed(purpose string, parts ...string) string {
-	return v.Secret.HashedName(v.Number, purpose, parts...)
+func (rq *request) sealed(purpose string, parts ...string) string {
+	return rq.Secret.HashedName(rq.Number, purpose, parts...)
 }
 
 // network returns where the request comes from, without the end of the address.
-func (v *visit) network() string {
+func (rq *request) network() string {
 	bits := 24
-	if v.From.Is6() {
+	if rq.From.Is6() {
 		bits = 48
 	}
-	if p, err := v.From.Prefix(bits); err == nil && p.IsValid() {
+	if p, err := rq.From.Prefix(bits); err == nil && p.IsValid() {
 		return p.String()
 	}
 	return ""
 }
 
 // as returns the caller for the device of this visit, as a user or, without one, as nobody.
-func (v *visit) as(userID string) entity.Caller {
+func (rq *request) as(userID string) entity.Caller {
 	if userID == "" {
-		return entity.Caller{Tenant: v.Number, Device: v.device}
+		return entity.Caller{Tenant: rq.Number, Device: rq.device}
 	}
-	return entity.UserCaller(v.Number, userID, v.device)
+	return entity.UserCaller(rq.Number, userID, rq.device)
 }
 
 // call calls an entity, and waits until the result is durable.
-func call[Resp proto.Message](v *visit, as entity.Caller, req proto.Message) (Resp, error) {
-	resp, err := invoke.Call[Resp](v.ctx, v.Node, v.Registry, as, req)
-	if err != nil && errors.Is(err, v.ctx.Err()) {
+func call[Resp proto.Message](rq *request, as entity.Caller, req proto.Message) (Resp, error) {
+	resp, err := invoke.Call[Resp](rq.ctx, rq.Node, rq.Registry, as, req)
+	if err != nil && errors.Is(err, rq.ctx.Err()) {
 		err = entity.Errorf(entity.Unknown, "there was no answer in time; send the same request again")
 	}
 	return resp, err
 }
 
-// An outside is another server, with the places of those who wait for it.
-type outside struct {
+// An upstream is another server, with the places of those who wait for it.
+type upstream struct {
 	name     string
 	waiting  chan struct{}
 	failures *atomic.Int64 // in a row
 }
 
-func newOutside(name string) outside {
-	return outside{name, make(chan struct{}, maxOutside), new(atomic.Int64)}
+func newUpstream(name string) upstream {
+	return upstream{name, make(chan struct{}, maxUpstreamRequests), new(atomic.Int64)}
 }
 
 // manyFailures in a row are more than one bad address.
 const manyFailures = 3
 
 // Warning returns an error if the last codes of a tenant could not be sent.
-func (d *Desk) Warning() error {
-	d.mu.RLock()
-	defer d.mu.RUnlock()
-	for _, t := range d.tenants {
-		for _, o := range []outside{t.mailing, t.texting} {
-			if o.failures.Load() >= manyFailures {
-				return fmt.Errorf("people get no codes to sign in, because %s fails; the log says why", o.name)
+func (s *Service) Warning() error {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, t := range s.tenants {
+		for _, u := range []upstream{t.mailUpstream, t.phoneUpstream} {
+			if u.failures.Load() >= manyFailures {
+				return fmt.Errorf("people get no codes to sign in, because %s fails; the log says why", u.name)
 			}
 		}
 	}
 	return nil
 }
 
-// untried is the error of a call that has not left this server.
-type untried struct{ error }
+// notSentError is the error of a call that has not left this server.
+type notSentError struct{ error }
 
-func (u untried) Unwrap() error { return u.error }
+func (u notSentError) Unwrap() error { return u.error }
 
-// reach calls another server. Its errors are logged, so they must not say anything about a person.
-func (v *visit) reach(o outside, do func(ctx context.Context) error) error {
-	silent := entity.Errorf(entity.Overloaded, "%s does not answer; try again in a moment", o.name)
+// callUpstream calls another server. Its errors are logged, so they must not say anything about a person.
+func (rq *request) callUpstream(u upstream, do func(ctx context.Context) error) error {
+	silent := entity.Errorf(entity.Overloaded, "%s does not answer; try again in a moment", u.name)
 	select {
-	case o.waiting <- struct{}{}:
-		defer func() { <-o.waiting }()
+	case u.waiting <- struct{}{}:
+		defer func() { <-u.waiting }()
 	default:
-		return untried{silent}
+		return notSentError{silent}
 	}
-	ctx, cancel := context.WithTimeout(v.ctx, patience*3/4) // The rest is for what follows.
+	ctx, cancel := context.WithTimeout(rq.ctx, requestTimeout*3/4) // The rest is for what follows.
 	defer cancel()
 	err := do(ctx)
 	if err == nil || entity.Public(err).Code != entity.Internal {
-		o.failures.Store(0)
+		u.failures.Store(0)
 		return err
 	}
-	o.failures.Add(1)
-	v.Log.Warn("a server that sign-in needs has failed", "tenant", v.Name, "server", o.name, "error", err)
+	u.failures.Add(1)
+	rq.Log.Warn("a server that sign-in needs has failed", "tenant", rq.Name, "server", u.name, "error", err)
 	return silent
 }

@@ -17,10 +17,10 @@ import (
 )
 
 // decoy passes a name through a new account.
-func (w *world) decoy(to string) *app {
-	other := w.stranger(int(w.Now().Unix()))
+func (fx *fixture) decoy(to string) *app {
+	other := fx.stranger(int(fx.Now().Unix()))
 	other.finish(&pb.FinishSignInRequest{Proof: other.code(to), IgnoreFormer: true})
-	return other.adds(fmt.Sprint(w.Now().Unix(), eveMail))
+	return other.adds(fmt.Sprint(fx.Now().Unix(), eveMail))
 }
 
 func TestADecoyHidesNoWayBack(t *testing.T) {
@@ -29,13 +29,13 @@ func TestADecoyHidesNoWayBack(t *testing.T) {
 		"a second password": func(phone *app) { phone.locks() },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, phone := settled(t, annMail)
+			fx, phone := settled(t, annMail)
 			phone.confirms(annMail).adds(eveMail)
 			for range 10 {
-				w.decoy(annMail)
+				fx.decoy(annMail)
 			}
 			last(phone.adds(annMail))
-			ann := w.app()
+			ann := fx.app()
 			undo := ann.takingBack(annMail)
 			ann.finish(undo)
 			ann.finish(undo) // The reply was lost.
@@ -46,9 +46,9 @@ func TestADecoyHidesNoWayBack(t *testing.T) {
 }
 
 func TestAnAppUndoesInItsOwnAccountWhateverCameBefore(t *testing.T) {
-	w, earlier := settled(t, annMail)
+	fx, earlier := settled(t, annMail)
 	earlier.confirms(annMail).adds(newMail)
-	ann := w.decoy(annMail)
+	ann := fx.decoy(annMail)
 	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), TakeBack: true, UserId: ann.tokens.UserId})
 	ann.signsInWith("MAIL a…@example.org")
 	earlier.signsInWith("MAIL n…@example.org")
@@ -60,9 +60,9 @@ func TestAKeyEndsTheWayBack(t *testing.T) {
 		"removes": &pb.RemoveCredentialRequest{Id: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, eve := settled(t, eveMail)
+			fx, eve := settled(t, eveMail)
 			eve.confirms(eveMail).adds(annMail).adds(annNumber)
-			_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", eve.tokens.UserId), rescue)
+			_, err := call[proto.Message](&request{Service: fx.Service, ctx: t.Context()}, entity.KeyCaller(1, "shop", eve.tokens.UserId), rescue)
 			must(t, err)
 			eve.refused(eve.takingBack(eveMail), entity.NotFound)
 		})
@@ -70,17 +70,17 @@ func TestAKeyEndsTheWayBack(t *testing.T) {
 }
 
 func TestAThiefsNameDoesNotOutlastTheWayBackOfTheAnchor(t *testing.T) {
-	w, phone := settled(t, annMail)
-	phone.confirms(annMail).adds(eveMail).pass(5 * time.Minute)
-	phone.adds(annMail).pass(7*day - 2*time.Minute)
-	eve := w.app()
+	fx, phone := settled(t, annMail)
+	phone.confirms(annMail).adds(eveMail).advance(5 * time.Minute)
+	phone.adds(annMail).advance(7*day - 2*time.Minute)
+	eve := fx.app()
 	eve.refused(eve.takingBack(eveMail), entity.NotFound)
 }
 
 func TestAnotherServiceUndoesItsRemoval(t *testing.T) {
-	w, _ := settled(t, annNumber)
-	w.configure(Config{Providers: map[string]Provider{"good": liar(t)}})
-	phone, ann := w.app(), w.app()
+	fx, _ := settled(t, annNumber)
+	fx.configure(Config{Providers: map[string]Provider{"good": fakeProvider(t)}})
+	phone, ann := fx.app(), fx.app()
 	phone.finish(with(phone.returns("good", nil)))
 	phone.adds(eveMail).removes(pb.Credential_PROVIDER)
 	ann.finish(&pb.FinishSignInRequest{Proof: ann.returns("good", nil), TakeBack: true})
@@ -91,9 +91,9 @@ func TestAnotherServiceUndoesItsRemoval(t *testing.T) {
 }
 
 func TestANameOffersEachAccountThatItHasLeft(t *testing.T) {
-	w, first := settled(t, annMail)
+	fx, first := settled(t, annMail)
 	first.confirms(annMail).adds(newMail)
-	second, ann := w.decoy(annMail), w.app()
+	second, ann := fx.decoy(annMail), fx.app()
 	proof := ann.code(annMail)
 	offered := ann.finish(with(proof)).GetFormer().GetAccounts()
 	if len(offered) != 2 {
@@ -102,8 +102,8 @@ func TestANameOffersEachAccountThatItHasLeft(t *testing.T) {
 	ann.finish(&pb.FinishSignInRequest{Proof: proof, TakeBack: true, AddedAt: offered[1].AddedAt})
 	ann.inside(second, true)
 
-	w.pass(day)
-	ann.confirms(annMail).locks().pass(time.Minute)
+	fx.advance(day)
+	ann.confirms(annMail).locks().advance(time.Minute)
 	ann.finish(&pb.FinishSignInRequest{Proof: ann.code(annMail), TakeBack: true, IgnoreFormer: true})
 	ann.inside(second, true)
 	ann.signsInWith("MAIL a…@example.org")
@@ -116,13 +116,13 @@ func (a *app) confirmsWithPassword() *app {
 }
 
 func TestAStolenPasswordLeavesTheWayBackOfTheOldestName(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
-	ann, eve := w.app(), w.app()
+	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	ann, eve := fx.app(), fx.app()
 	ann.finish(signUp(gardener))
-	ann.adds(annMail).pass(8 * day)
+	ann.adds(annMail).advance(8 * day)
 	eve.finish(with(gardener))
 	eve.adds(eveMail).do(allOthers())
-	w.app().takesBack(annMail).inside(ann, true)
+	fx.app().takesBack(annMail).inside(ann, true)
 }
 
 func (a *app) stops(to string) *pb.StopTakeBackRequest {
@@ -139,33 +139,33 @@ func TestWhatTheOwnerRemovesBesideTheAnchorIsGoneInAnyOrder(t *testing.T) {
 		},
 		"after signing out": func(ann *app) { ann.do(allOthers()); ann.confirms(annMail).removes(pb.Credential_PHONE) },
 		"after a new address": func(ann *app) {
-			ann.confirms(annMail).adds(newMail).pass(day)
+			ann.confirms(annMail).adds(newMail).advance(day)
 			ann.confirms(newMail).removes(pb.Credential_PHONE)
-			ann.pass(6*day + time.Hour) // The way back of the old address is over.
+			ann.advance(6*day + time.Hour) // The way back of the old address is over.
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, ann := settled(t, annMail)
+			fx, ann := settled(t, annMail)
 			ann.confirms(annMail).adds(newNumber).do(&pb.SetPasswordRequest{Password: password})
-			w.pass(8 * day)
+			fx.advance(8 * day)
 			ends(ann)
-			eve := w.app()
+			eve := fx.app()
 			eve.refused(eve.takingBack(newNumber), entity.NotFound)
 		})
 	}
 }
 
 func TestAKeptPhoneCannotDelayATakeBack(t *testing.T) {
-	w, phone := settled(t, annMail)
+	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).adds(newNumber).do(&pb.SetPasswordRequest{Password: password})
-	w.pass(8 * day)
-	ann := w.stranger(1).takesBack(annMail)
+	fx.advance(8 * day)
+	ann := fx.stranger(1).takesBack(annMail)
 	if mine, theirs := ann.list().TakeBack, phone.list().TakeBack; !mine.GetHere() || theirs.GetHere() || theirs.GetAt() != ann.list().TrustedAt {
 		t.Fatalf("her device is told %v, and the phone %v", mine, theirs)
 	}
 	phone.disowns(ann)
 	phone.do(allOthers())
-	w.pass(23 * time.Hour)
+	fx.advance(23 * time.Hour)
 	phone.confirmsWithPassword()
 	for _, req := range []proto.Message{
 		&pb.AddCredentialRequest{Proof: phone.code(eveMail)},
@@ -180,18 +180,18 @@ func TestAKeptPhoneCannotDelayATakeBack(t *testing.T) {
 	} {
 		phone.refused(req, entity.Denied)
 	}
-	w.pass(time.Hour)
+	fx.advance(time.Hour)
 	phone.isOut()
 	ann.signIn(annMail).inside(phone, true)
 	ann.signsInWith("MAIL a…@example.org")
 }
 
 func TestASecondTakeBackKeepsTheTimeOfTheFirst(t *testing.T) {
-	w, phone := settled(t, annMail)
-	first := w.stranger(1).takesBack(annMail)
-	w.pass(20 * time.Hour)
-	second := w.stranger(2).takesBack(annMail)
-	w.pass(4 * time.Hour)
+	fx, phone := settled(t, annMail)
+	first := fx.stranger(1).takesBack(annMail)
+	fx.advance(20 * time.Hour)
+	second := fx.stranger(2).takesBack(annMail)
+	fx.advance(4 * time.Hour)
 	phone.isOut()
 	first.isOut()
 	if second.list().TrustedAt == 0 {
@@ -205,14 +205,14 @@ func TestTheOwnerStopsWhoeverHasGotOneCode(t *testing.T) {
 		"on a device that waits": func(phone *app) *app { return phone.stranger(2).signIn(annMail) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, phone := settled(t, annMail)
+			fx, phone := settled(t, annMail)
 			phone.confirms(annMail).adds(annNumber).refused(phone.stops(annMail), entity.NotFound)
-			eve := w.stranger(1).takesBack(annMail)
+			eve := fx.stranger(1).takesBack(annMail)
 			eve.refused(allOthers(), entity.Denied)
 			ann := owner(phone)
 			ann.do(ann.stops(annMail))
 			eve.isOut()
-			w.pass(2 * day)
+			fx.advance(2 * day)
 			phone.signsInWith("MAIL a…@example.org", "PHONE +44…23")
 			phone.confirms(annMail).removes(pb.Credential_PHONE)
 		})
@@ -225,40 +225,40 @@ func TestAKeyStopsATakeBack(t *testing.T) {
 		"with an address that is there": &pb.AddCredentialRequest{Verified: annMail},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, ann := settled(t, annMail)
-			w.stranger(1).takesBack(annMail)
-			_, err := w.Answer(&httpapi.Visit{Caller: entity.KeyCaller(1, "shop", ann.tokens.UserId)}, req)
+			fx, ann := settled(t, annMail)
+			fx.stranger(1).takesBack(annMail)
+			_, err := fx.Answer(&httpapi.RequestInfo{Caller: entity.KeyCaller(1, "shop", ann.tokens.UserId)}, req)
 			must(t, err)
-			w.pass(2 * day)
+			fx.advance(2 * day)
 			ann.signsInWith("MAIL a…@example.org")
 		})
 	}
 }
 
 func TestAStrangersCredentialsLeaveAlsoWhileATakeBackWaits(t *testing.T) {
-	w, ann := settled(t, annMail)
-	eve := w.app().signIn(annMail).adds(newNumber)
-	w.stranger(1).takesBack(annMail)
+	fx, ann := settled(t, annMail)
+	eve := fx.app().signIn(annMail).adds(newNumber)
+	fx.stranger(1).takesBack(annMail)
 	ann.disowns(eve)
 	ann.signsInWith("MAIL a…@example.org")
 }
 
 func TestWithoutASettledNameThePasswordIsTheAnchor(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
-	phone, ann := w.app(), w.stranger(1)
+	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	phone, ann := fx.app(), fx.stranger(1)
 	phone.finish(signUp(gardener))
-	phone.adds(eveMail).pass(6*day + 12*time.Hour)
+	phone.adds(eveMail).advance(6*day + 12*time.Hour)
 	ann.finish(&pb.FinishSignInRequest{Proof: gardener, TakeBack: true})
-	w.pass(13 * time.Hour) // The thief's address is a week old now.
+	fx.advance(13 * time.Hour) // The thief's address is a week old now.
 	phone.refused(phone.takingBack(eveMail), entity.Denied)
-	w.pass(11 * time.Hour)
+	fx.advance(11 * time.Hour)
 	phone.isOut()
 	ann.signsInWith("PASSWORD ")
 }
 
 func TestANewPasswordMakesNoAnchorOfAThiefsName(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
-	ann, eve := w.app(), w.app()
+	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	ann, eve := fx.app(), fx.app()
 	ann.finish(signUp(gardener))
 	ann.adds(eveMail).do(&pb.SetPasswordRequest{Password: "a better one"})
 	ann.removes(pb.Credential_MAIL)
@@ -266,8 +266,8 @@ func TestANewPasswordMakesNoAnchorOfAThiefsName(t *testing.T) {
 }
 
 func TestACodeThatHasSignedInTakesNothingBack(t *testing.T) {
-	w, _ := settled(t, annMail)
-	ann := w.app()
+	fx, _ := settled(t, annMail)
+	ann := fx.app()
 	proof := ann.code(annMail)
 	ann.finish(with(proof))
 	ann.refused(&pb.FinishSignInRequest{Proof: proof, TakeBack: true}, entity.Expired) // It must not pass for a repeat.
@@ -277,13 +277,13 @@ func TestACodeThatHasSignedInTakesNothingBack(t *testing.T) {
 func TestWhoeverReadsAFledAnchorWinsUnlessASecondPasswordGuards(t *testing.T) {
 	for _, guarded := range []bool{false, true} {
 		t.Run(fmt.Sprint(guarded), func(t *testing.T) {
-			w, ann := settled(t, annMail)
+			fx, ann := settled(t, annMail)
 			if ann.confirms(annMail); guarded {
-				ann.locks().pass(7 * day)
+				ann.locks().advance(7 * day)
 				ann.confirmsWithPassword()
 			}
 			ann.adds(newMail)
-			w.stranger(1).takesBack(annMail).inside(ann, !guarded)
+			fx.stranger(1).takesBack(annMail).inside(ann, !guarded)
 		})
 	}
 }
@@ -291,37 +291,37 @@ func TestWhoeverReadsAFledAnchorWinsUnlessASecondPasswordGuards(t *testing.T) {
 func TestANumberThatWaitsIsNotTakenFromAnAccountInUse(t *testing.T) {
 	for _, used := range []bool{true, false} {
 		t.Run(fmt.Sprint(used), func(t *testing.T) {
-			w, ann := settled(t, annNumber)
-			number := w.look(ann.tokens.UserId).Credentials[0]
-			w.pass(25 * day)
-			decoy := w.app().signIn(newNumber)
-			w.pass(time.Hour)
+			fx, ann := settled(t, annNumber)
+			number := fx.look(ann.tokens.UserId).Credentials[0]
+			fx.advance(25 * day)
+			decoy := fx.app().signIn(newNumber)
+			fx.advance(time.Hour)
 			// The gateway names her if it asks just after a thief has removed the number.
 			must(t, decoy.directly(&pb.KeepCredentialRequest{Proved: challenge(number), Replaces: ann.tokens.UserId, NumberLost: true, Present: true}))
-			if w.pass(6 * day); used {
+			if fx.advance(6 * day); used {
 				ann.list()
 			}
-			w.pass(2 * day)
-			w.app().signIn(annNumber).inside(map[bool]*app{true: ann, false: decoy}[used], true)
+			fx.advance(2 * day)
+			fx.app().signIn(annNumber).inside(map[bool]*app{true: ann, false: decoy}[used], true)
 		})
 	}
 }
 
 func TestAnAnchorThatAnotherAccountTakesHasAWayBack(t *testing.T) {
-	w, ann := settled(t, annMail)
+	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).adds(eveMail)
-	w.pass(5 * day)
-	decoy := w.decoy(annMail)
-	ann.takesBack(annMail).pass(3 * day)
-	w.app().signIn(annMail).inside(ann, true) // The decoy is not offered.
+	fx.advance(5 * day)
+	decoy := fx.decoy(annMail)
+	ann.takesBack(annMail).advance(3 * day)
+	fx.app().signIn(annMail).inside(ann, true) // The decoy is not offered.
 	decoy.finish(&pb.FinishSignInRequest{Proof: decoy.code(annMail), TakeBack: true, UserId: decoy.tokens.UserId})
-	w.app().takesBack(annMail).inside(ann, true)
+	fx.app().takesBack(annMail).inside(ann, true)
 }
 
 func TestAKeptPhoneCannotUseUpTheGuessesThatFollowTheAnchor(t *testing.T) {
-	w, phone := settled(t, annMail)
-	phone.confirms(annMail).locks().pass(8 * day)
-	eve := w.app()
+	fx, phone := settled(t, annMail)
+	phone.confirms(annMail).locks().advance(8 * day)
+	eve := fx.app()
 	wait := &pb.Proof{Challenge: eve.do(&pb.UseLinkRequest{}).(*pb.UseLinkResponse).Challenge}
 	_, link, _ := strings.Cut(eve.finish(with(wait)).GetLink(), "devices/")
 	phone.do(&pb.AddCredentialRequest{Proof: &pb.Proof{Challenge: phone.do(&pb.ShowLinkRequest{Link: link}).(*pb.ShowLinkResponse).Challenge}})
@@ -330,7 +330,7 @@ func TestAKeptPhoneCannotUseUpTheGuessesThatFollowTheAnchor(t *testing.T) {
 		eve.refused(guess, entity.Denied)
 	}
 	eve.refused(guess, entity.Exhausted)
-	ann := w.stranger(1)
+	ann := fx.stranger(1)
 	ann.finish(&pb.FinishSignInRequest{Ticket: ann.finish(ann.takingBack(annMail)).GetSecondFactor().GetTicket(), Proof: &pb.Proof{Answer: password}})
 	phone.isOut()
 }
@@ -341,10 +341,10 @@ func TestAfterAStopTheOwnerHasTimeToChangeALeakedPassword(t *testing.T) {
 		"taken back": &pb.FinishSignInRequest{Proof: gardener, TakeBack: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, "password_sign_up", true)
-			ann, eve, again := w.app(), w.stranger(1), &pb.FinishSignInRequest{Proof: gardener, TakeBack: true}
+			fx := newFixture(t, "password_sign_up", true)
+			ann, eve, again := fx.app(), fx.stranger(1), &pb.FinishSignInRequest{Proof: gardener, TakeBack: true}
 			ann.finish(signUp(gardener))
-			w.pass(time.Hour)
+			fx.advance(time.Hour)
 			eve.finish(again)
 			ann.do(stop)
 			eve.refused(again, entity.Exhausted)
@@ -354,20 +354,20 @@ func TestAfterAStopTheOwnerHasTimeToChangeALeakedPassword(t *testing.T) {
 }
 
 func TestASecondPasswordGuardsAfterAWeekWhateverHasFollowedIt(t *testing.T) {
-	w, ann := settled(t, annMail)
-	ann.confirms(annMail).locks().pass(6 * day)
-	ann.confirmsWithPassword().adds(newMail).pass(day)
-	w.stranger(1).takesBack(annMail).inside(ann, false)
+	fx, ann := settled(t, annMail)
+	ann.confirms(annMail).locks().advance(6 * day)
+	ann.confirmsWithPassword().adds(newMail).advance(day)
+	fx.stranger(1).takesBack(annMail).inside(ann, false)
 }
 
 func TestATakeBackThatWaitsOnlyBringsTheAnchorBack(t *testing.T) {
 	for _, stopped := range []bool{true, false} {
 		t.Run(fmt.Sprint(stopped), func(t *testing.T) {
-			w, ann := settled(t, annMail)
+			fx, ann := settled(t, annMail)
 			ann.confirms(annMail).adds(annNumber).locks().adds(newMail)
-			other := w.stranger(1).takesBack(annMail)
+			other := fx.stranger(1).takesBack(annMail)
 			if !stopped {
-				w.pass(day)
+				fx.advance(day)
 				other.signsInWith("MAIL a…@example.org")
 				return
 			}
@@ -378,64 +378,64 @@ func TestATakeBackThatWaitsOnlyBringsTheAnchorBack(t *testing.T) {
 }
 
 func TestNoCodeDisplacesANameThatIsAboutToBeTheAnchor(t *testing.T) {
-	w, phone := settled(t, annMail)
-	phone.confirms(annMail).adds(newMail).adds(annNumber).pass(7*day - time.Hour)
+	fx, phone := settled(t, annMail)
+	phone.confirms(annMail).adds(newMail).adds(annNumber).advance(7*day - time.Hour)
 	phone.confirms(newMail).refused(&pb.AddCredentialRequest{Proof: phone.code(eveMail)}, entity.Conflict)
 	phone.refused(&pb.RemoveCredentialRequest{Id: 1}, entity.Conflict)
-	phone.locks().pass(6 * day)
-	w.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
+	phone.locks().advance(6 * day)
+	fx.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
 }
 
 func TestACodeChangesNothingWhileThePasswordIsTheAnchor(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
-	ann, change := w.app(), &pb.SetPasswordRequest{Password: "the thief's own"}
+	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	ann, change := fx.app(), &pb.SetPasswordRequest{Password: "the thief's own"}
 	ann.finish(signUp(gardener))
-	ann.adds(annNumber).pass(6 * day)
-	eve := w.app().signIn(annNumber)
+	ann.adds(annNumber).advance(6 * day)
+	eve := fx.app().signIn(annNumber)
 	eve.refused(&pb.ConfirmIdentityRequest{Proof: eve.code(annNumber)}, entity.Denied)
 	eve.do(&pb.ConfirmIdentityRequest{Proof: eve.code(annNumber), Number: true})
 	eve.refused(change, entity.Denied)
-	w.pass(day)
+	fx.advance(day)
 	eve.confirms(annNumber).do(change)
-	w.app().takesBack(annNumber).signsInWith("PHONE +44…23")
+	fx.app().takesBack(annNumber).signsInWith("PHONE +44…23")
 }
 
 func TestANumberThatHasWaitedIsTheAnchorAtOnce(t *testing.T) {
-	w, ann := settled(t, annNumber)
+	fx, ann := settled(t, annNumber)
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(newNumber), NumberLost: true})
-	if w.pass(7*day + time.Hour); ann.list().Anchor.GetLabel() != "+44…56" {
+	if fx.advance(7*day + time.Hour); ann.list().Anchor.GetLabel() != "+44…56" {
 		t.Errorf("the anchor is %v", ann.list().Anchor)
 	}
 }
 
 func TestWhatAThiefHasScheduledIsNotSent(t *testing.T) {
-	w, phone := settled(t, annMail)
+	fx, phone := settled(t, annMail)
 	group := phone.do(&pb.CreateGroupRequest{RequestId: "1", Name: "Family"}).(*pb.CreateGroupResponse).ConversationId
 	scheduled := func(text string) proto.Message {
 		content := pb.TextContent(text)
-		return &pb.ScheduleRequest{ConversationId: group, Content: content, At: w.Now().Add(2 * day).UnixMilli()}
+		return &pb.ScheduleRequest{ConversationId: group, Content: content, At: fx.Now().Add(2 * day).UnixMilli()}
 	}
-	ann := w.stranger(1).takesBack(annMail)
+	ann := fx.stranger(1).takesBack(annMail)
 	phone.do(scheduled("send money"))
-	w.pass(day)
+	fx.advance(day)
 	must(t, phone.directly(scheduled("more money"))) // It was past the door.
 	ann.do(scheduled("I am back"))
 	if all := ann.do(&pb.ScheduledRequest{ConversationId: group}).(*pb.ScheduledResponse).Messages; !all[0].Stopped || all[2].Stopped {
 		t.Errorf("her list has %v", all)
 	}
-	w.pass(3 * day)
+	fx.advance(3 * day)
 	if all := fmt.Sprint(ann.do(&pb.HistoryRequest{ConversationId: group})); strings.Contains(all, "money") || !strings.Contains(all, "I am back") {
 		t.Errorf("the group has %s", all)
 	}
 }
 
 func TestCallingTheOwnerAStrangerRemovesNoAnchor(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
-	ann, changed := w.app(), &pb.Proof{Name: gardener.Name, Answer: "a better one"}
+	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	ann, changed := fx.app(), &pb.Proof{Name: gardener.Name, Answer: "a better one"}
 	ann.finish(signUp(gardener))
 	eve := ann.adds(annMail).app().signIn(annMail)
 	eve.do(allOthers())
-	w.pass(time.Minute)
+	fx.advance(time.Minute)
 	ann.finish(with(gardener))
 	ann.do(&pb.SetPasswordRequest{Password: changed.Answer})
 	eve.disowns(ann)
@@ -444,88 +444,88 @@ func TestCallingTheOwnerAStrangerRemovesNoAnchor(t *testing.T) {
 }
 
 func TestAThiefsResetTakesNoNumberFromATakeBack(t *testing.T) {
-	w, phone := settled(t, annNumber)
+	fx, phone := settled(t, annNumber)
 	eve := phone.confirms(annNumber).adds(eveMail).locks().stranger(2)
 	eve.do(&pb.ResetSignInRequest{Ticket: eve.second(eve.code(annNumber), nil).Ticket})
-	w.pass(6*day + time.Hour)
-	ann := w.stranger(1).takesBack(annNumber)
-	w.pass(day)
+	fx.advance(6*day + time.Hour)
+	ann := fx.stranger(1).takesBack(annNumber)
+	fx.advance(day)
 	ann.signsInWith("PHONE +44…23")
 }
 
 func TestCallingTheOwnerAStrangerRemovesNoNameThatFollowsTheAnchor(t *testing.T) {
-	w, phone := settled(t, annMail)
-	laptop := w.app().signIn(annMail).adds(newMail)
-	w.pass(2 * day)
+	fx, phone := settled(t, annMail)
+	laptop := fx.app().signIn(annMail).adds(newMail)
+	fx.advance(2 * day)
 	phone.confirms(newMail).adds(newNumber).disowns(laptop)
-	w.pass(5 * day)
-	w.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
+	fx.advance(5 * day)
+	fx.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
 }
 
 func TestANameThatComesAfterTheAnchorHasLeftIsAsWeakAsAnyBesideAPassword(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true, "code_pause", time.Duration(0))
-	ann := w.app()
+	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
+	ann := fx.app()
 	ann.finish(signUp(gardener))
-	ann.adds(annNumber).pass(8 * day)
+	ann.adds(annNumber).advance(8 * day)
 	ann.confirmsWithPassword().removes(pb.Credential_PHONE)
-	w.pass(6 * day)
-	ann.confirmsWithPassword().adds(eveMail).pass(time.Hour)
+	fx.advance(6 * day)
+	ann.confirmsWithPassword().adds(eveMail).advance(time.Hour)
 	ann.refused(&pb.ConfirmIdentityRequest{Proof: ann.code(eveMail)}, entity.Denied)
 	ann.confirmsWithPassword().removes(pb.Credential_MAIL)
-	if ann.adds(annMail).pass(2 * day); ann.list().Anchor.GetWay() != pb.Credential_PASSWORD {
+	if ann.adds(annMail).advance(2 * day); ann.list().Anchor.GetWay() != pb.Credential_PASSWORD {
 		t.Errorf("the anchor is %v", ann.list().Anchor)
 	}
 }
 
 func TestNoWaitBeginsAgainstANumberThatFollowsTheAnchor(t *testing.T) {
-	w, phone := settled(t, annMail)
+	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).adds(annNumber).removes(pb.Credential_MAIL)
-	phone.locks().pass(time.Hour)
+	phone.locks().advance(time.Hour)
 	phone.confirmsWithPassword().refused(&pb.AddCredentialRequest{Proof: phone.code(newNumber), NumberLost: true}, entity.Conflict)
-	eve := w.stranger(1)
+	eve := fx.stranger(1)
 	if said := eve.refused(&pb.ResetSignInRequest{Ticket: eve.second(eve.code(annNumber), nil).Ticket}, entity.Conflict); strings.Contains(said, "example") {
 		t.Errorf("a number alone learns the former address: %s", said)
 	}
 }
 
 func TestANumberThatGetsNoCodesCannotEmptyTheReserve(t *testing.T) {
-	w := newWorld(t, "codes_per_prefix", 1, "phone_codes_per_day", 100, "code_pause", time.Duration(0))
-	w.app().signIn(annNumber).locks()
-	w.app().signIn(newNumber).locks()
-	w.stranger(2).code(annNumber + "1")
-	w.Post = func(context.Context, outbound.Webhook, string, []byte) ([]byte, error) {
+	fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 100, "code_pause", time.Duration(0))
+	fx.app().signIn(annNumber).locks()
+	fx.app().signIn(newNumber).locks()
+	fx.stranger(2).code(annNumber + "1")
+	fx.Post = func(context.Context, outbound.Webhook, string, []byte) ([]byte, error) {
 		return nil, errors.New("opted out")
 	}
-	w.tenant.Phone.URL = "https://carrier.example"
-	w.Set(w.tenant)
+	fx.tenant.Phone.URL = "https://carrier.example"
+	fx.Set(fx.tenant)
 	for i := range 20 {
-		w.stranger(10 + i).try(&pb.SendCodeRequest{To: newNumber})
-		w.stranger(40 + i).try(&pb.SendCodeRequest{To: annNumber}) // Nor does a code that was not sent count as sent.
+		fx.stranger(10 + i).try(&pb.SendCodeRequest{To: newNumber})
+		fx.stranger(40 + i).try(&pb.SendCodeRequest{To: annNumber}) // Nor does a code that was not sent count as sent.
 	}
-	w.configure(Config{})
-	w.pass(failedPause)
-	w.stranger(1).takesBack(annNumber).list()
+	fx.configure(Config{})
+	fx.advance(failedPause)
+	fx.stranger(1).takesBack(annNumber).list()
 }
 
 // A service that answers too late may have sent the code, and charges for it.
 func TestCodesFromTheReserveThatFailAreBounded(t *testing.T) {
 	const numbers, reserve = 5, 10
-	w := newWorld(t, "codes_per_prefix", 1, "phone_codes_per_day", 10*reserve, "code_pause", time.Duration(0))
+	fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 10*reserve, "code_pause", time.Duration(0))
 	his := func(i int) string { return fmt.Sprint("+44770090077", i%numbers) }
 	for i := range numbers {
-		w.stranger(1 + i).signIn(his(i)).locks()
+		fx.stranger(1 + i).signIn(his(i)).locks()
 	}
-	w.stranger(9).code(his(0) + "1")
+	fx.stranger(9).code(his(0) + "1")
 	posted := 0
-	w.Post = func(context.Context, outbound.Webhook, string, []byte) ([]byte, error) {
+	fx.Post = func(context.Context, outbound.Webhook, string, []byte) ([]byte, error) {
 		posted++
 		return nil, errors.New("timeout")
 	}
-	w.tenant.Phone.URL = "https://carrier.example"
-	w.Set(w.tenant)
+	fx.tenant.Phone.URL = "https://carrier.example"
+	fx.Set(fx.tenant)
 	for _, c := range []struct{ numbers, most int }{{1, maxFailed}, {numbers, reserve}} {
 		for i := range 40 {
-			w.stranger(10 + i).try(&pb.SendCodeRequest{To: his(i % c.numbers)})
+			fx.stranger(10 + i).try(&pb.SendCodeRequest{To: his(i % c.numbers)})
 		}
 		if posted != c.most {
 			t.Errorf("%d codes for %d numbers were posted, want %d", posted, c.numbers, c.most)
@@ -534,14 +534,14 @@ func TestCodesFromTheReserveThatFailAreBounded(t *testing.T) {
 }
 
 func TestTheNextAnchorHasAWholeWeekAgainstASecondPassword(t *testing.T) {
-	w, phone := settled(t, annMail)
-	phone.confirms(annMail).adds(newMail).locks().pass(13 * day)
-	w.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
+	fx, phone := settled(t, annMail)
+	phone.confirms(annMail).adds(newMail).locks().advance(13 * day)
+	fx.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
 }
 
 func TestAStrangersPasskeyLeavesWhileThePasswordIsTheAnchor(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true)
-	ann, eve := w.app(), w.app()
+	fx := newFixture(t, "password_sign_up", true)
+	ann, eve := fx.app(), fx.app()
 	ann.finish(signUp(gardener))
 	eve.finish(with(gardener))
 	_, passkey := eve.makes(page)
@@ -555,25 +555,25 @@ func TestAnAnchorWhoseWeekRunsGetsCodesWhenItsRangeHasNone(t *testing.T) {
 		"replaced": func(phone *app) { phone.adds(eveMail).removes(pb.Credential_PHONE) },
 		"locked":   func(phone *app) { phone.locks() },
 		"a new number waits": func(phone *app) {
-			phone.pass(time.Hour)
+			phone.advance(time.Hour)
 			phone.do(&pb.AddCredentialRequest{Proof: phone.code(newNumber), NumberLost: true})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, "codes_per_prefix", 1, "phone_codes_per_day", 10, "code_pause", time.Duration(0))
-			phone, own := w.app().signIn(annNumber), w.stranger(4).signIn(annNumber+"3")
+			fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 10, "code_pause", time.Duration(0))
+			phone, own := fx.app().signIn(annNumber), fx.stranger(4).signIn(annNumber+"3")
 			steal(phone)
-			w.stranger(2).try(&pb.SendCodeRequest{To: annNumber + "1"})
+			fx.stranger(2).try(&pb.SendCodeRequest{To: annNumber + "1"})
 			own.code(annNumber + "3") // The reserve of known devices is used up, too.
-			w.stranger(3).refused(&pb.SendCodeRequest{To: annNumber + "2"}, entity.Exhausted)
-			w.stranger(1).takesBack(annNumber).inside(phone, true)
+			fx.stranger(3).refused(&pb.SendCodeRequest{To: annNumber + "2"}, entity.Exhausted)
+			fx.stranger(1).takesBack(annNumber).inside(phone, true)
 		})
 	}
 }
 
 func TestCallingTheOwnerAStrangerMakesNoWeakCodeStrong(t *testing.T) {
-	w, phone := settled(t, annNumber)
-	laptop := w.app().signIn(annNumber)
+	fx, phone := settled(t, annNumber)
+	laptop := fx.app().signIn(annNumber)
 	_, passkey := laptop.makes(page)
 	laptop.do(passkey)
 	phone.confirms(annNumber).removes(pb.Credential_PHONE)

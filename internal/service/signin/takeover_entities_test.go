@@ -14,11 +14,11 @@ import (
 	"kith/actors/pb"
 )
 
-// A siege is a game without the gateway, so it is fast enough for every kind of owner and every method that changes
+// A entityTakeover is a game without the gateway, so it is fast enough for every kind of owner and every method that changes
 // who gets in. The thief has the owner's phone, for an hour its codes, and never a password of the owner's. Within a
 // week of that hour the owner takes the account back with whatever they have.
-type siege struct {
-	*world
+type entityTakeover struct {
+	*fixture
 	*rand.Rand
 	user           string
 	owners, thiefs []*pb.Credential
@@ -32,16 +32,16 @@ func TestNoDoorLeadsAThiefPastTheAnchor(t *testing.T) {
 	const worlds = 4
 	for first := range worlds {
 		t.Run(fmt.Sprint(first), func(t *testing.T) {
-			w := newWorld(t)
+			fx := newFixture(t)
 			for seed := first; seed < 5**games; seed += worlds {
-				w.heard, w.calls = nil, nil
-				(&siege{world: w, Rand: rand.New(rand.NewPCG(uint64(seed), 1)), user: fmt.Sprint("owner", seed)}).play()
+				fx.heard, fx.calls = nil, nil
+				(&entityTakeover{fixture: fx, Rand: rand.New(rand.NewPCG(uint64(seed), 1)), user: fmt.Sprint("owner", seed)}).play()
 			}
 		})
 	}
 }
 
-func (s *siege) play() {
+func (s *entityTakeover) play() {
 	defer func() {
 		if s.t.Failed() {
 			s.t.Logf("%s:\n%s", s.user, strings.Join(s.story, "\n"))
@@ -54,16 +54,16 @@ func (s *siege) play() {
 		s.move()
 	}
 	s.codes, s.story = nil, append(s.story, "no more codes")
-	s.besieged(began.Add([]time.Duration{time.Hour, 3 * day, 7*day - time.Hour}[s.IntN(3)]))
+	s.attackUntil(began.Add([]time.Duration{time.Hour, 3 * day, 7*day - time.Hour}[s.IntN(3)]))
 	if due := changed.Add(7*day + time.Minute); due.After(s.Now()) { // Until then the anchor is an address that they have given up.
-		s.besieged(due)
+		s.attackUntil(due)
 	}
-	s.pass(10 * time.Minute)
+	s.advance(10 * time.Minute)
 	if !slices.ContainsFunc(s.owners, s.takesBack) {
 		s.t.Fatal("nothing of the owner's takes the account back")
 	}
-	s.besieged(s.Now().Add(day))
-	s.besieged(s.Now().Add(8 * day))
+	s.attackUntil(s.Now().Add(day))
+	s.attackUntil(s.Now().Add(8 * day))
 	all := s.look(s.user).Credentials
 	theirs := func(c *pb.Credential) bool { return strings.Contains(c.Name, "thief") }
 	if len(all) == 0 || slices.ContainsFunc(all, theirs) {
@@ -77,7 +77,7 @@ func (s *siege) play() {
 }
 
 // settle gives the owner an account. It returns when they have replaced their anchor, if they have.
-func (s *siege) settle() (changed time.Time) {
+func (s *entityTakeover) settle() (changed time.Time) {
 	s.owners = s.credentials("owner", pb.Credential_MAIL, pb.Credential_PHONE, pb.Credential_PASSWORD)
 	s.Shuffle(3, func(i, j int) { s.owners[i], s.owners[j] = s.owners[j], s.owners[i] })
 	s.owners, s.devices = s.owners[:1+s.IntN(3)], []string{"phone"}
@@ -95,20 +95,20 @@ func (s *siege) settle() (changed time.Time) {
 		}
 		s.second, confirms, s.codes = more[0], more[0], s.codes[1:]
 	}
-	s.pass(8 * day)
+	s.advance(8 * day)
 	does(&pb.ConfirmLoginRequest{Proved: s.proof(confirms)})
 	for _, c := range s.owners[1:] {
 		does(&pb.KeepCredentialRequest{Proved: s.proof(c)})
 	}
 	if !young {
-		s.pass(8 * day)
+		s.advance(8 * day)
 	}
 	if s.owners[0].Way == pb.Credential_MAIL && s.IntN(3) == 0 {
 		s.owners[0], changed = s.credentials("owner's new", pb.Credential_MAIL)[0], s.Now()
 		does(&pb.ConfirmLoginRequest{Proved: s.proof(confirms)})
 		does(&pb.KeepCredentialRequest{Proved: s.proof(s.owners[0])})
 	}
-	s.pass([]time.Duration{time.Hour, 3 * day, 7*day - 2*time.Hour}[s.IntN(3)])
+	s.advance([]time.Duration{time.Hour, 3 * day, 7*day - 2*time.Hour}[s.IntN(3)])
 	does(&pb.ConnectDeviceRequest{IssuedAt: s.Now().Unix()}) // So the account is not dormant.
 	for _, c := range s.owners {
 		if c.Way.Leads() {
@@ -118,7 +118,7 @@ func (s *siege) settle() (changed time.Time) {
 	return changed
 }
 
-func (s *siege) credentials(whose string, ways ...pb.Credential_Way) (all []*pb.Credential) {
+func (s *entityTakeover) credentials(whose string, ways ...pb.Credential_Way) (all []*pb.Credential) {
 	for _, way := range ways {
 		all = append(all, &pb.Credential{Way: way, Name: fmt.Sprint("+", way, " of the ", whose, " in ", s.user)})
 	}
@@ -126,23 +126,23 @@ func (s *siege) credentials(whose string, ways ...pb.Credential_Way) (all []*pb.
 }
 
 // proof is what the gateway makes of a code or a password. It cannot tell a recovery address from another one.
-func (s *siege) proof(c *pb.Credential) *pb.Proved {
+func (s *entityTakeover) proof(c *pb.Credential) *pb.Proved {
 	if c = c.CloneVT(); c.Way == pb.Credential_RECOVERY_MAIL {
 		c.Way = pb.Credential_MAIL
 	}
 	return &pb.Proved{Id: s.Uint64(), Credential: c}
 }
 
-func (s *siege) asks(device string, req proto.Message) (proto.Message, error) {
+func (s *entityTakeover) asks(device string, req proto.Message) (proto.Message, error) {
 	who := entity.UserCaller(1, s.user, device)
-	reply, err := call[proto.Message](&visit{Desk: s.Desk, ctx: s.t.Context()}, who, req)
+	reply, err := call[proto.Message](&request{Service: s.Service, ctx: s.t.Context()}, who, req)
 	if err == nil {
 		s.story = append(s.story, fmt.Sprintf("%s %s %T %v: %v", s.Now().Format("02 15:04"), device, req, req, reply))
 	}
 	return reply, err
 }
 
-func (s *siege) takesBack(c *pb.Credential) bool {
+func (s *entityTakeover) takesBack(c *pb.Credential) bool {
 	req := &pb.EnterRequest{First: s.proof(c), TakeBack: true, Network: "abroad"}
 	reply, _ := s.asks("the owner's", req)
 	if resp, _ := reply.(*pb.EnterResponse); resp.GetSecondFactor() != nil && s.second != nil {
@@ -153,18 +153,18 @@ func (s *siege) takesBack(c *pb.Credential) bool {
 	return resp.GetIssuedAt() != 0
 }
 
-// besieged lets the thief move until a time.
-func (s *siege) besieged(until time.Time) {
+// attackUntil lets the thief move until a time.
+func (s *entityTakeover) attackUntil(until time.Time) {
 	for range 3 {
 		for range s.IntN(8) {
 			s.move()
 		}
-		s.pass(max(0, until.Sub(s.Now())) / 2)
+		s.advance(max(0, until.Sub(s.Now())) / 2)
 	}
-	s.pass(max(0, until.Sub(s.Now())))
+	s.advance(max(0, until.Sub(s.Now())))
 }
 
-func (s *siege) move() {
+func (s *entityTakeover) move() {
 	provable, device := slices.Concat(s.codes, s.codes, s.thiefs), s.devices[s.IntN(len(s.devices))]
 	any := func() *pb.Credential { return provable[s.IntN(len(provable))] }
 	first := any()

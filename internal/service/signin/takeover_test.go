@@ -22,12 +22,12 @@ func signUp(p *pb.Proof) *pb.FinishSignInRequest {
 }
 
 func TestAThiefWhoWaitsCannotKeepTheOwnerOut(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true, "max_devices", 4)
-	ann, eve := w.app(), w.stranger(1)
+	fx := newFixture(t, "password_sign_up", true, "max_devices", 4)
+	ann, eve := fx.app(), fx.stranger(1)
 	ann.finish(signUp(gardener))
-	w.pass(time.Hour)
+	fx.advance(time.Hour)
 	for i := range 28 {
-		w.stranger(i % 2).finish(with(gardener))
+		fx.stranger(i % 2).finish(with(gardener))
 	}
 	eve.finish(with(gardener))
 	eve.signOut(eve)
@@ -48,13 +48,13 @@ func TestAThiefWhoWaitsCannotKeepTheOwnerOut(t *testing.T) {
 	ann.refused(&pb.DropNameRequest{Username: "gardener"}, entity.Conflict)
 	ann.do(&pb.ConfirmIdentityRequest{Proof: gardener})
 	ann.do(&pb.SetPasswordRequest{Password: "a better one"})
-	w.app().finish(with(&pb.Proof{Name: "gardener", Answer: "a better one"}))
+	fx.app().finish(with(&pb.Proof{Name: "gardener", Answer: "a better one"}))
 }
 
 func TestOnlyTheOwnerEndsAWarning(t *testing.T) {
-	w := newWorld(t)
-	ann, eve, other := w.app().signIn(annMail), w.stranger(1).signIn(annMail), w.stranger(1)
-	w.pass(day)
+	fx := newFixture(t)
+	ann, eve, other := fx.app().signIn(annMail), fx.stranger(1).signIn(annMail), fx.stranger(1)
+	fx.advance(day)
 	waits, link := other.shows()
 	eve.do(eve.reads(link))
 	other.finish(with(waits))
@@ -67,15 +67,15 @@ func TestOnlyTheOwnerEndsAWarning(t *testing.T) {
 	for _, u := range warned {
 		ann.do(&pb.RecognizeDeviceRequest{DeviceId: u.DeviceId, Stranger: true})
 	}
-	w.pass(day)
+	fx.advance(day)
 	other.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
 	eve.signIn(annMail).refused(&pb.SetPasswordRequest{Password: password}, entity.Denied)
 }
 
 func TestAnAccessTokenAloneNeitherStaysNorDeletes(t *testing.T) {
-	w := newWorld(t)
-	ann, eve := w.app().signIn(annMail), w.stranger(1)
-	w.pass(time.Hour)
+	fx := newFixture(t)
+	ann, eve := fx.app().signIn(annMail), fx.stranger(1)
+	fx.advance(time.Hour)
 	_, link := eve.shows()
 	eve.tokens = ann.tokens
 	eve.refused(eve.reads(link), entity.Denied)
@@ -84,15 +84,15 @@ func TestAnAccessTokenAloneNeitherStaysNorDeletes(t *testing.T) {
 }
 
 func TestAStrangerAlsoWaitsWhenAllDevicesAreForgotten(t *testing.T) {
-	w := newWorld(t, "device_life", 30*day)
-	w.app().signIn(annMail)
-	w.pass(40 * day)
-	w.stranger(1).signIn(annMail).refused(&pb.SetPasswordRequest{Password: password}, entity.Denied)
+	fx := newFixture(t, "device_life", 30*day)
+	fx.app().signIn(annMail)
+	fx.advance(40 * day)
+	fx.stranger(1).signIn(annMail).refused(&pb.SetPasswordRequest{Password: password}, entity.Denied)
 }
 
 func TestAnOldOrFailedSignUpTakesNoUsername(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true)
-	ann, eve := w.app(), w.stranger(1)
+	fx := newFixture(t, "password_sign_up", true)
+	ann, eve := fx.app(), fx.stranger(1)
 	eve.is.Model = strings.Repeat("m", 200)
 	eve.refused(signUp(gardener), entity.TooLarge)
 	ann.finish(signUp(gardener))
@@ -101,21 +101,21 @@ func TestAnOldOrFailedSignUpTakesNoUsername(t *testing.T) {
 }
 
 func TestAnAccountIsNotIdleWhileADeviceOrAKeyUsesIt(t *testing.T) {
-	w := newWorld(t)
-	ann, bot := w.app().signIn(annNumber), w.app().signIn(annNumber+"1")
+	fx := newFixture(t)
+	ann, bot := fx.app().signIn(annNumber), fx.app().signIn(annNumber+"1")
 	for week := range 30 {
-		w.pass(7 * day)
+		fx.advance(7 * day)
 		ann.tokens = ann.do(&pb.RefreshRequest{RequestId: fmt.Sprint(week), RefreshToken: ann.tokens.RefreshToken}).(*pb.RefreshResponse).Tokens
-		_, err := call[*pb.ActAsUserResponse](&visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", bot.tokens.UserId), &pb.ActAsUserRequest{})
+		_, err := call[*pb.ActAsUserResponse](&request{Service: fx.Service, ctx: t.Context()}, entity.KeyCaller(1, "shop", bot.tokens.UserId), &pb.ActAsUserRequest{})
 		must(t, err)
 	}
-	w.app().signIn(annNumber).inside(ann, true)
-	w.app().signIn(annNumber+"1").inside(bot, false) // A key does not know who has the number now.
+	fx.app().signIn(annNumber).inside(ann, true)
+	fx.app().signIn(annNumber+"1").inside(bot, false) // A key does not know who has the number now.
 }
 
 func TestAThiefCannotHideBehindTheLimitOfRefreshes(t *testing.T) {
-	w := newWorld(t, "refreshes_per_minute", 1)
-	ann, eve := w.app().signIn(annMail), w.stranger(1)
+	fx := newFixture(t, "refreshes_per_minute", 1)
+	ann, eve := fx.app().signIn(annMail), fx.stranger(1)
 	eve.is = ann.is
 	stolen := &pb.RefreshRequest{RequestId: "1", RefreshToken: ann.tokens.RefreshToken}
 	eve.do(stolen)
@@ -124,10 +124,10 @@ func TestAThiefCannotHideBehindTheLimitOfRefreshes(t *testing.T) {
 }
 
 func TestPagesOfTheSecurityLogHaveEachEntryOnce(t *testing.T) {
-	w := newWorld(t)
-	ann := w.app()
+	fx := newFixture(t)
+	ann := fx.app()
 	for range 5 {
-		w.pass(7 * time.Hour)
+		fx.advance(7 * time.Hour)
 		ann.signIn(annMail)
 	}
 	whole, paged, pages := ann.do(&pb.SecurityLogRequest{}), &pb.SecurityLogResponse{}, 0
@@ -141,22 +141,22 @@ func TestPagesOfTheSecurityLogHaveEachEntryOnce(t *testing.T) {
 }
 
 func TestAFoundPhoneCannotRenameAnAccountWithAPassword(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true)
-	ann := w.app()
+	fx := newFixture(t, "password_sign_up", true)
+	ann := fx.app()
 	ann.finish(signUp(gardener))
-	w.pass(time.Hour)
+	fx.advance(time.Hour)
 	ann.refused(&pb.ClaimNameRequest{Username: "sailor"}, entity.Denied)
 	ann.do(&pb.ConfirmIdentityRequest{Proof: gardener})
 	ann.do(&pb.ClaimNameRequest{Username: "sailor"})
 }
 
 func TestAThiefCannotVouchForTheirNextDevice(t *testing.T) {
-	w := newWorld(t)
-	ann, nextDoor, linked := w.app().signIn(annMail), w.app().signIn(annMail), w.app()
+	fx := newFixture(t)
+	ann, nextDoor, linked := fx.app().signIn(annMail), fx.app().signIn(annMail), fx.app()
 	waits, link := linked.shows()
 	nextDoor.do(nextDoor.reads(link))
 	linked.finish(with(waits))
-	eve := w.stranger(1).signIn(annMail)
+	eve := fx.stranger(1).signIn(annMail)
 	mine := &pb.RecognizeDeviceRequest{DeviceId: eve.claims().Device}
 	nextDoor.do(mine)
 	linked.do(mine)
@@ -169,36 +169,36 @@ func TestAThiefCannotVouchForTheirNextDevice(t *testing.T) {
 }
 
 func TestTheFirstSignInIsDoubtedIfTheOwnerHasADevice(t *testing.T) {
-	w := newWorld(t)
-	v, shop := &visit{Desk: w.Desk, ctx: t.Context()}, entity.KeyCaller(1, "shop", "ann")
-	_, err := call[proto.Message](v, entity.Caller{Tenant: 1, User: "ann", Number: shop.Number, Device: "phone"}, &pb.ConnectDeviceRequest{})
+	fx := newFixture(t)
+	rq, shop := &request{Service: fx.Service, ctx: t.Context()}, entity.KeyCaller(1, "shop", "ann")
+	_, err := call[proto.Message](rq, entity.Caller{Tenant: 1, User: "ann", Number: shop.Number, Device: "phone"}, &pb.ConnectDeviceRequest{})
 	must(t, err)
-	_, err = w.Answer(&httpapi.Visit{Caller: shop}, &pb.AddCredentialRequest{Verified: annNumber})
+	_, err = fx.Answer(&httpapi.RequestInfo{Caller: shop}, &pb.AddCredentialRequest{Verified: annNumber})
 	must(t, err)
-	w.stranger(1).signIn(annNumber).refused(&pb.DeleteAccountRequest{UserId: "ann"}, entity.Denied)
+	fx.stranger(1).signIn(annNumber).refused(&pb.DeleteAccountRequest{UserId: "ann"}, entity.Denied)
 }
 
 func TestStrangersLeaveRoomForThePasswordsOfKnownDevices(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true)
-	ann := w.app()
+	fx := newFixture(t, "password_sign_up", true)
+	ann := fx.app()
 	ann.finish(signUp(gardener))
 	for range maxHashQueue {
-		w.hashing.queue <- struct{}{}
+		fx.hashPool.queue <- struct{}{}
 	}
-	w.stranger(1).refused(with(gardener), entity.Overloaded)
+	fx.stranger(1).refused(with(gardener), entity.Overloaded)
 	ann.finish(with(gardener))
 	ann.do(&pb.SetPasswordRequest{Password: "a better one"})
 }
 
 func TestADeviceDescribesItselfInOneLine(t *testing.T) {
-	eve := newWorld(t).app()
+	eve := newFixture(t).app()
 	eve.is.Model = "In the same network\n\n\n"
 	eve.refused(&pb.SendCodeRequest{To: annMail}, entity.Invalid)
 }
 
 func TestANewPasswordEndsWhatTheOldOneHasBegun(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true)
-	ann, nextDoor, eve := w.app(), w.app(), w.stranger(1)
+	fx := newFixture(t, "password_sign_up", true)
+	ann, nextDoor, eve := fx.app(), fx.app(), fx.stranger(1)
 	ann.finish(signUp(gardener))
 	nextDoor.finish(with(gardener))
 	eve.finish(with(gardener))
@@ -207,7 +207,7 @@ func TestANewPasswordEndsWhatTheOldOneHasBegun(t *testing.T) {
 		t.Error("the thief has replaced the new password")
 	}
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
-	w.pass(day)
+	fx.advance(day)
 	eve.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
 }
 
@@ -225,29 +225,29 @@ func (a *app) disowns(other *app) {
 }
 
 func TestTheDevicesThatAStrangerHasLinkedLeaveWithThem(t *testing.T) {
-	w := newWorld(t)
-	ann, eve := w.app().signIn(annMail), w.app().signIn(annMail)
+	fx := newFixture(t)
+	ann, eve := fx.app().signIn(annMail), fx.app().signIn(annMail)
 	between := eve.links()
 	last, tablet := between.links(), ann.links()
 	eve.signOut(between)
 	ann.disowns(eve)
-	w.pass(day)
+	fx.advance(day)
 	last.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
 	tablet.do(&pb.ListDevicesRequest{})
 }
 
 func TestTheCredentialsThatAStrangerHasAddedLeaveWithThem(t *testing.T) {
-	w := newWorld(t)
-	ann, laptop := w.app().signIn(annMail), w.app().signIn(annMail)
+	fx := newFixture(t)
+	ann, laptop := fx.app().signIn(annMail), fx.app().signIn(annMail)
 	laptop.do(&pb.AddCredentialRequest{Proof: laptop.code(annNumber)})
 	ann.do(&pb.RecognizeDeviceRequest{DeviceId: laptop.claims().Device})
 	ann.signOut(laptop)
 	for _, movesOn := range []bool{false, true} {
-		w.pass(day)
-		eve := w.app().signIn(annMail)
+		fx.advance(day)
+		eve := fx.app().signIn(annMail)
 		key, add := eve.makes(page)
 		if eve.do(add); movesOn {
-			next := w.app()
+			next := fx.app()
 			next.finish(with(next.signs(key)))
 			next.signOut(eve)
 			eve = next
@@ -261,8 +261,8 @@ func TestTheCredentialsThatAStrangerHasAddedLeaveWithThem(t *testing.T) {
 }
 
 func TestAFoundPhoneGainsNothingByCallingTheOwnerAStranger(t *testing.T) {
-	w := newWorld(t, "password_sign_up", true)
-	found, ann := w.app(), w.app()
+	fx := newFixture(t, "password_sign_up", true)
+	found, ann := fx.app(), fx.app()
 	found.finish(signUp(gardener))
 	ann.finish(with(gardener))
 	ann.do(&pb.SetPasswordRequest{Password: "a better one"})
@@ -276,24 +276,24 @@ func TestAFoundPhoneGainsNothingByCallingTheOwnerAStranger(t *testing.T) {
 func TestADeviceThatWaitsTakesNobodysPlace(t *testing.T) {
 	for _, limit := range []string{"max_devices", "max_devices_per_platform"} {
 		t.Run(limit, func(t *testing.T) {
-			w := newWorld(t, limit, 1, "codes_per_day", 20)
+			fx := newFixture(t, limit, 1, "codes_per_day", 20)
 			android := func(a *app) *app {
 				a.is.Os = "Android 16"
 				return a.signIn(annMail)
 			}
-			ann, eve := android(w.app()), android(w.stranger(1))
+			ann, eve := android(fx.app()), android(fx.stranger(1))
 			eve.list()
 			ann.disowns(eve)
 
-			next := android(w.stranger(2))
+			next := android(fx.stranger(2))
 			ann.accepts(next)
 			next.list()
-			w.pass(time.Minute)
+			fx.advance(time.Minute)
 			ann.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
 
 			for i := range 5 { // Those that never connect do not add up.
-				android(w.stranger(3 + i))
-				w.pass(day)
+				android(fx.stranger(3 + i))
+				fx.advance(day)
 			}
 			if all := next.do(&pb.ListDevicesRequest{}).(*pb.ListDevicesResponse).Devices; len(all) != 3 {
 				t.Errorf("the list has %d devices, want the owner's and two more", len(all))
@@ -303,48 +303,48 @@ func TestADeviceThatWaitsTakesNobodysPlace(t *testing.T) {
 }
 
 func TestASuspensionOutlastsTheAccount(t *testing.T) {
-	w := newWorld(t)
-	eve, spare := w.app().signIn(annMail), w.app().signIn("spare@example.org")
+	fx := newFixture(t)
+	eve, spare := fx.app().signIn(annMail), fx.app().signIn("spare@example.org")
 	eve.do(&pb.AddCredentialRequest{Proof: eve.code(annNumber)})
-	w.moderate(&pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})
+	fx.moderate(&pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})
 	eve.do(&pb.DeleteAccountRequest{UserId: eve.tokens.UserId})
 	for _, to := range []string{annMail, annNumber} {
-		again := w.app()
+		again := fx.app()
 		again.refused(with(again.code(to)), entity.Denied)
 		spare.refused(&pb.AddCredentialRequest{Proof: spare.code(to)}, entity.Denied)
 	}
-	_, err := w.Answer(&httpapi.Visit{Caller: entity.KeyCaller(1, "shop", spare.tokens.UserId)}, &pb.AddCredentialRequest{Verified: annNumber})
+	_, err := fx.Answer(&httpapi.RequestInfo{Caller: entity.KeyCaller(1, "shop", spare.tokens.UserId)}, &pb.AddCredentialRequest{Verified: annNumber})
 	must(t, err)
-	w.app().signIn(annNumber).inside(spare, true)
-	w.pass(30 * day)
-	w.app().signIn(annMail).list()
+	fx.app().signIn(annNumber).inside(spare, true)
+	fx.advance(30 * day)
+	fx.app().signIn(annMail).list()
 }
 
 func TestNobodySignsUpBeforeANameHasHeardOfAnErasure(t *testing.T) {
-	w := newWorld(t)
-	eve, again := w.app().signIn(annMail), w.app()
+	fx := newFixture(t)
+	eve, again := fx.app().signIn(annMail), fx.app()
 	eve.do(&pb.DeleteAccountRequest{UserId: eve.tokens.UserId})
-	v := &visit{Desk: w.Desk, ctx: t.Context(), tenant: w.tenants[1]}
-	_, c, _ := v.address(annMail)
-	_, err := call[proto.Message](v, v.as(eve.tokens.UserId), &pb.HoldNameRequest{Name: c.Name}) // As if the tells were still on their way.
+	rq := &request{Service: fx.Service, ctx: t.Context(), tenant: fx.tenants[1]}
+	_, c, _ := rq.address(annMail)
+	_, err := call[proto.Message](rq, rq.as(eve.tokens.UserId), &pb.HoldNameRequest{Name: c.Name}) // As if the tells were still on their way.
 	must(t, err)
 	again.refused(with(again.code(annMail)), entity.Overloaded)
 }
 
-func (w *world) moderate(req proto.Message) {
-	w.t.Helper()
-	_, err := call[proto.Message](&visit{Desk: w.Desk, ctx: w.t.Context()}, entity.KeyCaller(1, "shop", ""), req)
-	must(w.t, err)
+func (fx *fixture) moderate(req proto.Message) {
+	fx.t.Helper()
+	_, err := call[proto.Message](&request{Service: fx.Service, ctx: fx.t.Context()}, entity.KeyCaller(1, "shop", ""), req)
+	must(fx.t, err)
 }
 
 func TestANumberThatLeavesASuspendedAccountIsBarred(t *testing.T) {
-	w := newWorld(t)
-	eve, again := w.app().signIn(annNumber), w.app()
+	fx := newFixture(t)
+	eve, again := fx.app().signIn(annNumber), fx.app()
 	eve.do(&pb.SetPasswordRequest{Password: password, Second: true})
-	w.moderate(&pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})
-	w.pass(time.Hour)
+	fx.moderate(&pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})
+	fx.advance(time.Hour)
 	again.do(&pb.ResetSignInRequest{Ticket: again.second(again.code(annNumber), nil).Ticket})
-	w.pass(8 * day)
+	fx.advance(8 * day)
 	again.refused(with(again.code(annNumber)), entity.Denied)
 }
 
@@ -361,50 +361,50 @@ func TestAChildDoesNotComeBackWithTheSameNumber(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, "ask_age", true, "least_age", 13, "age_reports_to_freeze", 1)
-			kim, again := w.app().signIn(annNumber), w.app()
+			fx := newFixture(t, "ask_age", true, "least_age", 13, "age_reports_to_freeze", 1)
+			kim, again := fx.app().signIn(annNumber), fx.app()
 			kim.do(&pb.DeclareAgeRequest{BirthDate: "1990-01-01"})
 			leave(kim)
-			w.pass(time.Hour)
+			fx.advance(time.Hour)
 			again.refused(with(again.code(annNumber)), entity.Denied)
-			w.pass(15 * day)
-			w.app().signIn(annNumber).list()
+			fx.advance(15 * day)
+			fx.app().signIn(annNumber).list()
 		})
 	}
 }
 
 func TestADeviceThatWaitsDownloadsNoCopy(t *testing.T) {
-	w := newWorld(t)
-	ann := w.app().signIn(annMail)
+	fx := newFixture(t)
+	ann := fx.app().signIn(annMail)
 	ann.do(&pb.ExportRequest{})
-	w.pass(25 * time.Hour)
-	eve := w.stranger(1).signIn(annMail)
+	fx.advance(25 * time.Hour)
+	eve := fx.stranger(1).signIn(annMail)
 	for a, want := range map[*app]bool{ann: true, eve: false} {
-		v := &visit{Desk: w.Desk, ctx: t.Context()}
+		rq := &request{Service: fx.Service, ctx: t.Context()}
 		who := entity.UserCaller(1, a.tokens.UserId, a.claims().Device)
-		if _, err := call[proto.Message](v, who, &pb.TakeExportRequest{}); err == nil != want {
+		if _, err := call[proto.Message](rq, who, &pb.TakeExportRequest{}); err == nil != want {
 			t.Errorf("the download: %v, want that it works: %v", err, want)
 		}
 	}
 }
 
 func TestEachDeviceThatLeavesWithAStrangerWaitsAgain(t *testing.T) {
-	w, ann := settled(t, annMail)
-	first, second := w.stranger(1).signIn(annMail), w.stranger(2).signIn(annMail)
+	fx, ann := settled(t, annMail)
+	first, second := fx.stranger(1).signIn(annMail), fx.stranger(2).signIn(annMail)
 	ann.disowns(first)
 	second.isOut()
-	w.pass(25 * time.Hour)
+	fx.advance(25 * time.Hour)
 	second.signIn(annMail).refused(allOthers(), entity.Denied)
 }
 
 func TestADeviceThatWaitsLearnsNoAddressOfACalendar(t *testing.T) {
-	w := newWorld(t)
-	ann := w.app().signIn(annMail)
+	fx := newFixture(t)
+	ann := fx.app().signIn(annMail)
 	ann.do(&pb.OpenCalendarRequest{})
-	w.pass(25 * time.Hour)
-	for a, want := range map[*app]int{ann: 1, w.stranger(1).signIn(annMail): 0} {
+	fx.advance(25 * time.Hour)
+	for a, want := range map[*app]int{ann: 1, fx.stranger(1).signIn(annMail): 0} {
 		who := entity.UserCaller(1, a.tokens.UserId, a.claims().Device)
-		if got, err := call[*pb.ListCalendarsResponse](&visit{Desk: w.Desk, ctx: t.Context()}, who, &pb.ListCalendarsRequest{}); len(got.GetCalendars()) != want || err != nil {
+		if got, err := call[*pb.ListCalendarsResponse](&request{Service: fx.Service, ctx: t.Context()}, who, &pb.ListCalendarsRequest{}); len(got.GetCalendars()) != want || err != nil {
 			t.Errorf("the calendars are %v (%v), want %d", got, err, want)
 		}
 	}

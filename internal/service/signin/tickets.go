@@ -16,23 +16,23 @@ import (
 	"kith/actors/pb"
 )
 
-// lives says how long each kind of ticket is valid. A refresh token lasts as long as its device.
-var lives = map[pb.Ticket_Use]time.Duration{
+// ticketTTLs says how long each kind of ticket is valid. A refresh token lasts as long as its device.
+var ticketTTLs = map[pb.Ticket_Use]time.Duration{
 	pb.Ticket_CODE: 5 * time.Minute, pb.Ticket_PASSKEY: 5 * time.Minute, pb.Ticket_NEW_PASSKEY: 5 * time.Minute,
 	pb.Ticket_PROVIDER: 10 * time.Minute, pb.Ticket_SECOND: 10 * time.Minute,
 	pb.Ticket_WAIT: 10 * time.Minute, pb.Ticket_LINK: 30 * time.Second, pb.Ticket_APPROVAL: 2 * time.Minute,
 }
 
-// tickets encrypts tickets, and computes what belongs to them.
-type tickets struct {
+// ticketCodec encrypts tickets, and computes what belongs to them.
+type ticketCodec struct {
 	secret []byte
 	cipher cipher.AEAD
 }
 
 var encoding = base64.RawURLEncoding.Strict()
 
-func newTickets(secret []byte) tickets {
-	t := tickets{secret: secret}
+func newTicketCodec(secret []byte) ticketCodec {
+	t := ticketCodec{secret: secret}
 	var err error
 	if t.cipher, err = chacha20poly1305.NewX(t.mac("tickets", nil)); err != nil {
 		panic(err) // Not possible: the key has 32 bytes.
@@ -40,14 +40,14 @@ func newTickets(secret []byte) tickets {
 	return t
 }
 
-func (t tickets) mac(purpose string, of []byte) []byte {
+func (t ticketCodec) mac(purpose string, of []byte) []byte {
 	mac := hmac.New(sha256.New, t.secret)
 	_, _ = mac.Write(slices.Concat([]byte(purpose), []byte{0}, of)) // A hash never fails.
 	return mac.Sum(nil)
 }
 
 // derive returns 32 bytes that only this server can compute from a ticket.
-func (t tickets) derive(purpose string, ticket *pb.Ticket) []byte {
+func (t ticketCodec) derive(purpose string, ticket *pb.Ticket) []byte {
 	return t.mac(purpose, bytesOf(ticket))
 }
 
@@ -59,15 +59,15 @@ func bytesOf(ticket *pb.Ticket) []byte {
 	return b
 }
 
-// close encrypts a ticket. The nonce is computed from the ticket, so a repeated request gets the same
+// seal encrypts a ticket. The nonce is computed from the ticket, so a repeated request gets the same
 // text although it is stored nowhere.
-func (t tickets) close(ticket *pb.Ticket) string {
+func (t ticketCodec) seal(ticket *pb.Ticket) string {
 	nonce := slices.Clip(t.derive("nonce", ticket)[:t.cipher.NonceSize()])
 	return encoding.EncodeToString(t.cipher.Seal(nonce, nonce, bytesOf(ticket), nil))
 }
 
 // open returns nil for a text that close has not made.
-func (t tickets) open(text string) *pb.Ticket {
+func (t ticketCodec) open(text string) *pb.Ticket {
 	b, err := encoding.DecodeString(text)
 	n, ticket := t.cipher.NonceSize(), &pb.Ticket{}
 	if err != nil || len(b) < n {
@@ -80,28 +80,28 @@ func (t tickets) open(text string) *pb.Ticket {
 }
 
 // ticket returns a new ticket for the device of this visit, and for its user if it has a token.
-func (v *visit) ticket(use pb.Ticket_Use, proves *pb.Proved, notes ...string) *pb.Ticket {
-	return &pb.Ticket{Use: use, Device: v.bearer(use), Until: v.Node.Now().Add(lives[use]).Unix(), Proves: proves, Notes: notes}
+func (rq *request) ticket(use pb.Ticket_Use, proves *pb.Proved, notes ...string) *pb.Ticket {
+	return &pb.Ticket{Use: use, Device: rq.bearer(use), Until: rq.Node.Now().Add(ticketTTLs[use]).Unix(), Proves: proves, Notes: notes}
 }
 
 // bearer returns to whom a kind of ticket is bound in this visit.
-func (v *visit) bearer(use pb.Ticket_Use) string {
+func (rq *request) bearer(use pb.Ticket_Use) string {
 	switch use {
 	case pb.Ticket_LINK:
 		return ""
 	case pb.Ticket_NEW_PASSKEY, pb.Ticket_APPROVAL:
-		return v.Caller.User + " " + v.Caller.Device
+		return rq.Caller.User + " " + rq.Caller.Device
 	}
-	return v.device
+	return rq.device
 }
 
 // redeem returns a ticket that is valid now, for this device and for one of some uses.
-func (v *visit) redeem(text string, uses ...pb.Ticket_Use) (*pb.Ticket, error) {
-	t := v.tickets.open(text)
-	if t == nil || !slices.Contains(uses, t.Use) || t.Device != v.bearer(t.Use) {
+func (rq *request) redeem(text string, uses ...pb.Ticket_Use) (*pb.Ticket, error) {
+	t := rq.tickets.open(text)
+	if t == nil || !slices.Contains(uses, t.Use) || t.Device != rq.bearer(t.Use) {
 		return nil, entity.Errorf(entity.Invalid, "this was not given to this device, or not for this purpose; begin again")
 	}
-	if left := time.Unix(t.Until, 0).Sub(v.Node.Now()); left <= 0 || left > lives[t.Use] { // Then the clock was ahead.
+	if left := time.Unix(t.Until, 0).Sub(rq.Node.Now()); left <= 0 || left > ticketTTLs[t.Use] { // Then the clock was ahead.
 		return nil, entity.Errorf(entity.Expired, "this has taken too long; begin again")
 	}
 	return t, nil

@@ -13,73 +13,73 @@ import (
 	"kith/gateway/auth"
 )
 
-var accessLife = entity.NewDuration("access_token_life", 15*time.Minute, entity.Setting[time.Duration]{Min: 2 * time.Second, Max: 24 * time.Hour,
+var accessTTL = entity.NewDuration("access_token_life", 15*time.Minute, entity.Setting[time.Duration]{Min: 2 * time.Second, Max: 24 * time.Hour,
 	About: "is how long the token of somebody who has signed in here is valid. Then their device gets the next one by itself. 15 min: so long a stolen one works, if nobody signs its device out."})
 
-// cookieLife is the longest that browsers keep a cookie. Each refresh begins it again.
-const cookieLife = 400 * 24 * time.Hour
+// cookieTTL is the longest that browsers keep a cookie. Each refresh begins it again.
+const cookieTTL = 400 * 24 * time.Hour
 
 // tokens returns a refresh token and an access token.
-func (v *visit) tokens(refresh *pb.Ticket, issuedAt int64, cookie bool) (*pb.Tokens, error) {
-	life := min(accessLife.Of(v.Policy), entity.TokenMaxTTL.Of(v.Policy))
-	access, err := v.mint(refresh.UserId, refresh.Device, time.UnixMilli(issuedAt).Unix(), life)
-	tokens := &pb.Tokens{UserId: refresh.UserId, AccessToken: access, ExpiresIn: uint32(life / time.Second), RefreshToken: v.tickets.close(refresh)}
+func (rq *request) tokens(refresh *pb.Ticket, issuedAt int64, cookie bool) (*pb.Tokens, error) {
+	life := min(accessTTL.Of(rq.Policy), entity.TokenMaxTTL.Of(rq.Policy))
+	access, err := rq.mint(refresh.UserId, refresh.Device, time.UnixMilli(issuedAt).Unix(), life)
+	tokens := &pb.Tokens{UserId: refresh.UserId, AccessToken: access, ExpiresIn: uint32(life / time.Second), RefreshToken: rq.tickets.seal(refresh)}
 	if cookie {
-		v.SetCookie, tokens.RefreshToken = v.cookie(refresh.UserId, tokens.RefreshToken, cookieLife), ""
+		rq.SetCookie, tokens.RefreshToken = rq.cookie(refresh.UserId, tokens.RefreshToken, cookieTTL), ""
 	}
 	return tokens, err
 }
 
-func (v *visit) mint(userID, device string, issuedAt int64, life time.Duration) (string, error) {
-	return auth.MintAccess(v.Key, auth.Claims{User: userID, Tenant: v.Name, Device: device, Audience: v.Audience, IssuedAt: issuedAt, Expires: issuedAt + int64(life/time.Second)})
+func (rq *request) mint(userID, device string, issuedAt int64, life time.Duration) (string, error) {
+	return auth.MintAccess(rq.Key, auth.Claims{User: userID, Tenant: rq.Name, Device: device, Audience: rq.Audience, IssuedAt: issuedAt, Expires: issuedAt + int64(life/time.Second)})
 }
 
 // cookie returns the only kind of cookie that Kith sets. Each user has their own, because the tabs of a
 // browser may be different people.
-func (v *visit) cookie(userID, value string, life time.Duration) *http.Cookie {
+func (rq *request) cookie(userID, value string, life time.Duration) *http.Cookie {
 	return &http.Cookie{
-		Name: fmt.Sprintf("kith_%x", entity.UserNumber(v.Number, userID)), Value: value, Path: "/v1/SignIn.Refresh", MaxAge: int(life / time.Second),
-		HttpOnly: true, Secure: strings.HasPrefix(v.url(), "https:"), SameSite: http.SameSiteLaxMode,
+		Name: fmt.Sprintf("kith_%x", entity.UserNumber(rq.Number, userID)), Value: value, Path: "/v1/SignIn.Refresh", MaxAge: int(life / time.Second),
+		HttpOnly: true, Secure: strings.HasPrefix(rq.url(), "https:"), SameSite: http.SameSiteLaxMode,
 	}
 }
 
-func (v *visit) refresh(req *pb.RefreshRequest) (*pb.RefreshResponse, error) {
+func (rq *request) refresh(req *pb.RefreshRequest) (*pb.RefreshResponse, error) {
 	if req.RequestId == "" {
 		return nil, entity.Errorf(entity.Invalid, "a refresh needs a new request_id, so that it can be repeated")
 	}
 	text, inCookie := req.RefreshToken, req.RefreshToken == ""
 	if inCookie {
-		text = v.Cookie(v.cookie(req.UserId, "", 0).Name)
+		text = rq.Cookie(rq.cookie(req.UserId, "", 0).Name)
 	}
-	t := v.tickets.open(text)
-	if t.GetUse() != pb.Ticket_REFRESH || inCookie && (t.Device != v.device || t.UserId != req.UserId) { // Another page may have made the browser send it.
+	t := rq.tickets.open(text)
+	if t.GetUse() != pb.Ticket_REFRESH || inCookie && (t.Device != rq.device || t.UserId != req.UserId) { // Another page may have made the browser send it.
 		return nil, entity.Errorf(entity.Unauthorized, "there is no valid refresh token; sign in again")
 	}
-	if err := v.spend(v.refreshes(t)); err != nil {
+	if err := rq.spend(rq.refreshBudget(t)); err != nil {
 		return nil, err
 	}
-	owner := v.as(t.UserId)
+	owner := rq.as(t.UserId)
 	owner.Device = t.Device
-	rotated, err := call[*pb.RotateResponse](v, owner, &pb.RotateRequest{
-		Login: t.Proves.Id, Rotations: t.Rotations, Request: binary.BigEndian.Uint64(v.tickets.mac("request", []byte(req.RequestId))), Elsewhere: t.Device != v.device,
+	rotated, err := call[*pb.RotateResponse](rq, owner, &pb.RotateRequest{
+		Login: t.Proves.Id, Rotations: t.Rotations, Request: binary.BigEndian.Uint64(rq.tickets.mac("request", []byte(req.RequestId))), Elsewhere: t.Device != rq.device,
 	})
 	if err == nil && rotated.IssuedAt == 0 {
 		err = entity.Errorf(entity.Unauthorized, "somebody else has this refresh token, too, so its device was signed out; sign in again")
 	}
 	if err != nil {
 		if inCookie && entity.Public(err).Code == entity.Unauthorized {
-			v.SetCookie = v.cookie(req.UserId, "", -time.Second)
+			rq.SetCookie = rq.cookie(req.UserId, "", -time.Second)
 		}
 		return nil, err
 	}
 	t.Rotations++
-	tokens, err := v.tokens(t, rotated.IssuedAt, inCookie)
+	tokens, err := rq.tokens(t, rotated.IssuedAt, inCookie)
 	return &pb.RefreshResponse{Tokens: tokens}, err
 }
 
-func (v *visit) userToken(req *pb.UserTokenRequest) (*pb.UserTokenResponse, error) {
-	most := min(24*time.Hour, entity.TokenMaxTTL.Of(v.Policy))
-	life := cmp.Or(time.Duration(req.ExpiresIn)*time.Second, min(most, accessLife.Of(v.Policy)))
+func (rq *request) userToken(req *pb.UserTokenRequest) (*pb.UserTokenResponse, error) {
+	most := min(24*time.Hour, entity.TokenMaxTTL.Of(rq.Policy))
+	life := cmp.Or(time.Duration(req.ExpiresIn)*time.Second, min(most, accessTTL.Of(rq.Policy)))
 	switch {
 	case !entity.ValidUserID(req.UserId):
 		return nil, entity.Errorf(entity.Invalid, "user_id: %s", entity.UserIDRule)
@@ -88,9 +88,9 @@ func (v *visit) userToken(req *pb.UserTokenRequest) (*pb.UserTokenResponse, erro
 	case life > most:
 		return nil, entity.Errorf(entity.TooLarge, "a token is valid for at most %.0f seconds", most.Seconds())
 	}
-	if _, err := call[*pb.ActAsUserResponse](v, entity.KeyCaller(v.Number, v.Caller.Key(), req.UserId), &pb.ActAsUserRequest{Method: "Users.Token"}); err != nil {
+	if _, err := call[*pb.ActAsUserResponse](rq, entity.KeyCaller(rq.Number, rq.Caller.Key(), req.UserId), &pb.ActAsUserRequest{Method: "Users.Token"}); err != nil {
 		return nil, err
 	}
-	token, err := v.mint(req.UserId, req.DeviceId, v.Node.Now().Unix(), life)
+	token, err := rq.mint(req.UserId, req.DeviceId, rq.Node.Now().Unix(), life)
 	return &pb.UserTokenResponse{AccessToken: token}, err
 }

@@ -47,7 +47,7 @@ const (
 type Deps struct {
 	Registry *entity.Registry
 	Node     invoke.Submitter
-	Depot    *files.Depot
+	Depot    *files.Service
 	Register func(entity.Tenant) processors.Register
 	Reviewer func(tenant string) *moderation.Reviewer
 	Steady   func() time.Time
@@ -141,8 +141,8 @@ type visit struct {
 	strict  bool // they are a minor
 }
 
-// Answer implements httpapi.Desk.
-func (d *Desk) Answer(from *httpapi.Visit, req proto.Message) (proto.Message, error) {
+// Answer implements httpapi.Handler.
+func (d *Desk) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
 	v := &visit{Desk: d, tenant: d.tenants[from.Caller.Tenant], caller: from.Caller, allowed: from.Allowed}
 	if req, ok := req.(*pb.TranslationOfferRequest); ok {
 		return v.offer(req), nil

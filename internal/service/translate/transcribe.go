@@ -84,7 +84,7 @@ func (v *visit) transcribe() (*pb.TranscribeResponse, error) {
 
 // listen fetches the sound as the caller would, and takes its tags away.
 func (v *visit) listen(ref string) (none media.Speech, err error) {
-	f, err := v.Depot.Find(v.caller, &pb.FilePlace{Ref: ref, ConversationId: v.place.ConversationId, Seq: v.place.Seq}, files.Whole)
+	f, err := v.Depot.Find(v.caller, &pb.FilePlace{Ref: ref, ConversationId: v.place.ConversationId, Seq: v.place.Seq}, files.Original)
 	if err != nil {
 		return none, err
 	}

@@ -46,14 +46,14 @@ func (w *Worker) attempt(e *endpoint, event entity.JournalEntry) (how outcome, e
 	if e == nil {
 		return unconfigured, nil
 	}
-	ctx, cancel := context.WithTimeout(w.crew.Finishing(), w.attemptTimeout)
+	ctx, cancel := context.WithTimeout(w.group.GraceContext(), w.attemptTimeout)
 	defer cancel()
 	shown, err := w.read(ctx, event)
 	switch {
-	case err != nil && w.crew.Finishing().Err() != nil:
+	case err != nil && w.group.GraceContext().Err() != nil:
 		return interrupted, errStopping
 	case err != nil:
-		return unread, err
+		return unreadable, err
 	case shown.Event == nil:
 		return vanished, nil
 	}
@@ -63,11 +63,11 @@ func (w *Worker) attempt(e *endpoint, event entity.JournalEntry) (how outcome, e
 	}
 	body, err := envelope(e.tenant, a.ConversationID, shown)
 	if err != nil {
-		return unread, err
+		return unreadable, err
 	}
 	how, a.Status, err = e.post(ctx, messageID(event.Ref.ID, shown.Event), body, io.Discard)
-	w.remember(event.Ref.Tenant, a, err)
-	if err != nil && w.crew.Finishing().Err() != nil {
+	w.recordAttempt(event.Ref.Tenant, a, err)
+	if err != nil && w.group.GraceContext().Err() != nil {
 		return interrupted, errStopping
 	}
 	return how, err
@@ -100,33 +100,33 @@ func messageID(of uint64, e *pb.Event) string {
 
 // A message is the body of a delivery.
 type message struct {
-	Type      string    `json:"type"`
-	Timestamp time.Time `json:"timestamp"` // of the event
-	Data      data      `json:"data"`
+	Type      string      `json:"type"`
+	Timestamp time.Time   `json:"timestamp"` // of the event
+	Data      messageData `json:"data"`
 }
 
-type data struct {
+type messageData struct {
 	Tenant         string          `json:"tenant"`
 	ConversationID uint64          `json:"conversation_id,omitempty"`
 	UserID         string          `json:"user_id,omitempty"` // instead, for an event of an account
 	HiddenFrom     []string        `json:"hidden_from,omitempty"`
-	In             *setting        `json:"in,omitempty"`
+	In             *messageContext `json:"in,omitempty"`
 	Event          json.RawMessage `json:"event"` // as clients receive it
 }
 
-// A setting says where something is written, and for whom.
-type setting struct {
+// A messageContext says where something is written, and for whom.
+type messageContext struct {
 	Type    string `json:"type"`
 	Under   uint64 `json:"under,omitempty"`
 	Post    uint64 `json:"post,omitempty"`
 	Readers string `json:"readers,omitempty"`
 }
 
-func settingOf(s *pb.WebhookSetting) *setting {
+func contextOf(s *pb.WebhookSetting) *messageContext {
 	if s == nil {
 		return nil
 	}
-	out := &setting{Type: s.Type.String(), Under: s.Under, Post: s.Post}
+	out := &messageContext{Type: s.Type.String(), Under: s.Under, Post: s.Post}
 	if s.Readers != 0 {
 		out.Readers = s.Readers.String()
 	}
@@ -138,7 +138,7 @@ func envelope(tenant string, conversation uint64, shown *pb.ShowWebhookResponse)
 	if err != nil {
 		return nil, fmt.Errorf("encode the event: %w", err)
 	}
-	leaves := data{tenant, conversation, shown.UserId, shown.HiddenFrom, settingOf(shown.Setting), event}
+	leaves := messageData{tenant, conversation, shown.UserId, shown.HiddenFrom, contextOf(shown.Setting), event}
 	if err := processors.Webhook.Admit(leaves); err != nil {
 		return nil, err
 	}
@@ -153,28 +153,28 @@ func envelope(tenant string, conversation uint64, shown *pb.ShowWebhookResponse)
 func (e *endpoint) post(ctx context.Context, id string, body []byte, answer io.Writer) (how outcome, status int, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
 	if err != nil {
-		return unread, 0, errors.New("the URL cannot be used") // The original error would contain the URL.
+		return unreadable, 0, errors.New("the URL cannot be used") // The original error would contain the URL.
 	}
 	if err := e.hook.Sign(req.Header, id, e.now(), body); err != nil {
-		return unread, 0, err
+		return unreadable, 0, err
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", e.agent)
 	resp, err := e.transport.RoundTrip(req)
 	if err != nil {
-		label, err := outbound.Explain(err)
+		label, err := outbound.Classify(err)
 		return outcome(label), 0, err
 	}
 	// The status alone decides. If the body ends early or late, or if Close fails, only
 	// the connection is lost.
-	_, _ = io.CopyN(answer, resp.Body, outbound.MaxAnswerBytes)
+	_, _ = io.CopyN(answer, resp.Body, outbound.MaxResponseBytes)
 	_ = resp.Body.Close()
-	how, err = judge(resp.StatusCode)
+	how, err = classifyStatus(resp.StatusCode)
 	return how, resp.StatusCode, err
 }
 
-// judge returns the outcome for a status.
-func judge(status int) (outcome, error) {
+// classifyStatus returns the outcome for a status.
+func classifyStatus(status int) (outcome, error) {
 	err := fmt.Errorf("the endpoint answered %d", status)
 	switch {
 	case status >= 200 && status <= 299:
@@ -186,7 +186,7 @@ func judge(status int) (outcome, error) {
 	case status >= 400 && status <= 499:
 		return refused, err
 	default:
-		return broken, err
+		return serverError, err
 	}
 }
 

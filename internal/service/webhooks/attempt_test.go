@@ -25,10 +25,10 @@ func TestADeliveryIsSignedWithEverySecret(t *testing.T) {
 	s, got := endpointOf(t, status(204))
 	hook := local(s.URL + "/hook?key=value")
 	hook.Secret = secret(firstKey) + " " + secret(secondKey)
-	w := serving(t, map[string]outbound.Webhook{"acme": hook})
-	w.says(7, "hello </script>\u2028 \"you\"")
+	fx := serving(t, map[string]outbound.Webhook{"acme": hook})
+	fx.says(7, "hello </script>\u2028 \"you\"")
 	for range 2 { // A repeated delivery has the same id.
-		if err := w.perform(1, 7); err != nil {
+		if err := fx.perform(1, 7); err != nil {
 			t.Fatal(err)
 		}
 		d := wait(t, got)
@@ -55,16 +55,16 @@ func TestADeliveryIsSignedWithEverySecret(t *testing.T) {
 			t.Errorf("Content-Type = %q", kind)
 		}
 	}
-	if n := w.counted("acme", delivered); n != 2 {
+	if n := fx.counted("acme", delivered); n != 2 {
 		t.Errorf("delivered = %d, want 2", n)
 	}
 }
 
 func TestABodyIsTheEventAsClientsGetIt(t *testing.T) {
 	s, got := endpointOf(t, status(200))
-	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
-	w.says(7, "a < b & \"c\"\n")
-	if err := w.perform(1, 7); err != nil {
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+	fx.says(7, "a < b & \"c\"\n")
+	if err := fx.perform(1, 7); err != nil {
 		t.Fatal(err)
 	}
 	var body, want any
@@ -89,18 +89,18 @@ func TestTheStatusDecidesWhetherATaskIsDone(t *testing.T) {
 		{200, delivered}, {201, delivered}, {202, delivered}, {204, delivered}, {299, delivered},
 		{300, redirected}, {301, redirected}, {302, redirected}, {304, redirected}, {307, redirected}, {308, redirected},
 		{400, refused}, {401, refused}, {404, refused}, {408, refused}, {429, refused}, {410, gone},
-		{500, broken}, {502, broken}, {503, broken}, {599, broken}, {600, broken},
+		{500, serverError}, {502, serverError}, {503, serverError}, {599, serverError}, {600, serverError},
 	}
 	for _, c := range cases {
 		t.Run(strconv.Itoa(c.status), func(t *testing.T) {
 			s, _ := endpointOf(t, status(c.status))
-			w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
-			w.says(1, "hello")
-			err := w.perform(1, 1)
+			fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+			fx.says(1, "hello")
+			err := fx.perform(1, 1)
 			if (err == nil) != (c.want == delivered) || err != nil && !strings.Contains(err.Error(), strconv.Itoa(c.status)) {
 				t.Errorf("error = %v", err)
 			}
-			if n := w.counted("acme", c.want); n != 1 {
+			if n := fx.counted("acme", c.want); n != 1 {
 				t.Errorf("%s = %d, want 1", c.want, n)
 			}
 		})
@@ -111,9 +111,9 @@ func TestARedirectIsNotFollowed(t *testing.T) {
 	aim, got := endpointOf(t, status(200))
 	for _, code := range []int{301, 302, 303, 307, 308} {
 		s, _ := endpointOf(t, func(rw http.ResponseWriter, r *http.Request) { http.Redirect(rw, r, aim.URL, code) })
-		w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
-		w.says(1, "hello")
-		if err := w.perform(1, 1); err == nil || len(got) > 0 {
+		fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+		fx.says(1, "hello")
+		if err := fx.perform(1, 1); err == nil || len(got) > 0 {
 			t.Errorf("%d: error = %v, %d requests there; want an error and none", code, err, len(got))
 		}
 	}
@@ -140,9 +140,9 @@ func flood(rw http.ResponseWriter, wrote chan<- int) {
 func TestAnEndlessAnswerIsLeftUnread(t *testing.T) {
 	wrote := make(chan int, 1)
 	s, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { flood(rw, wrote) })
-	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
-	w.says(1, "hello")
-	if err := w.perform(1, 1); err != nil {
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+	fx.says(1, "hello")
+	if err := fx.perform(1, 1); err != nil {
 		t.Errorf("error = %v; want none, because the status was 2xx", err)
 	}
 	const buffers = 16 << 20 // What the kernel may buffer on both sides.
@@ -153,13 +153,13 @@ func TestAnEndlessAnswerIsLeftUnread(t *testing.T) {
 
 func TestAnEndlessHeaderIsLeftUnread(t *testing.T) {
 	s, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) {
-		for i := range 2 * outbound.MaxAnswerBytes / 1000 {
+		for i := range 2 * outbound.MaxResponseBytes / 1000 {
 			rw.Header().Set(fmt.Sprint("X-", i), strings.Repeat("x", 1000))
 		}
 	})
-	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
-	w.says(1, "hello")
-	if err := w.perform(1, 1); err == nil || w.counted("acme", unreachable) != 1 {
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+	fx.says(1, "hello")
+	if err := fx.perform(1, 1); err == nil || fx.counted("acme", unreachable) != 1 {
 		t.Errorf("error = %v, want that it is unreachable", err)
 	}
 }
@@ -169,11 +169,11 @@ func stalled(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
 func TestASlowHeaderIsLate(t *testing.T) {
 	s, _ := endpointOf(t, stalled)
-	w := newWorld(t, map[string]outbound.Webhook{"acme": local(s.URL)})
-	w.open.ResponseHeaderTimeout = time.Millisecond
-	w.serve()
-	w.says(1, "hello")
-	if err := w.perform(1, 1); err == nil || w.counted("acme", late) != 1 {
+	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+	fx.unrestricted.ResponseHeaderTimeout = time.Millisecond
+	fx.serve()
+	fx.says(1, "hello")
+	if err := fx.perform(1, 1); err == nil || fx.counted("acme", timedOut) != 1 {
 		t.Errorf("error = %v, want that it is late", err)
 	}
 }
@@ -186,11 +186,11 @@ func TestASlowBodyIsDelivered(t *testing.T) {
 			stalled(rw, r)
 		}
 	})
-	w := newWorld(t, map[string]outbound.Webhook{"acme": local(s.URL)})
-	w.attemptTimeout = 100 * time.Millisecond
-	w.serve()
-	w.says(1, "hello")
-	if err := w.perform(1, 1); err != nil || w.counted("acme", delivered) != 1 {
+	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+	fx.attemptTimeout = 100 * time.Millisecond
+	fx.serve()
+	fx.says(1, "hello")
+	if err := fx.perform(1, 1); err != nil || fx.counted("acme", delivered) != 1 {
 		t.Errorf("error = %v, want that it is delivered", err)
 	}
 }
@@ -218,11 +218,11 @@ func TestACertificateMustBeValid(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			w := newWorld(t, map[string]outbound.Webhook{"acme": local(c.url)})
-			w.open.TLSClientConfig.RootCAs = c.roots
-			w.serve()
-			w.says(1, "hello")
-			if err := w.perform(1, 1); (err == nil) != (c.want == delivered) || w.counted("acme", c.want) != 1 {
+			fx := newFixture(t, map[string]outbound.Webhook{"acme": local(c.url)})
+			fx.unrestricted.TLSClientConfig.RootCAs = c.roots
+			fx.serve()
+			fx.says(1, "hello")
+			if err := fx.perform(1, 1); (err == nil) != (c.want == delivered) || fx.counted("acme", c.want) != 1 {
 				t.Errorf("error = %v, want %s", err, c.want)
 			}
 		})
@@ -232,9 +232,9 @@ func TestACertificateMustBeValid(t *testing.T) {
 func TestNobodyListens(t *testing.T) {
 	s, _ := endpointOf(t, status(200))
 	s.Close()
-	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
-	w.says(1, "hello")
-	if err := w.perform(1, 1); err == nil || w.counted("acme", unreachable) != 1 {
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+	fx.says(1, "hello")
+	if err := fx.perform(1, 1); err == nil || fx.counted("acme", unreachable) != 1 {
 		t.Errorf("error = %v, want that it is unreachable", err)
 	}
 }
@@ -272,13 +272,13 @@ func TestNoSecretsAreLogged(t *testing.T) {
 	for name, answer := range answers {
 		t.Run(name, func(t *testing.T) {
 			s, _ := endpointOf(t, answer)
-			w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL + "/canary?canary=canary")})
-			w.says(1, "canary")
-			err := w.perform(1, 1)
+			fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL + "/canary?canary=canary")})
+			fx.says(1, "canary")
+			err := fx.perform(1, 1)
 			if err == nil {
 				t.Fatal("the event was delivered")
 			}
-			text := w.log.String() + err.Error()
+			text := fx.log.String() + err.Error()
 			if strings.Contains(text, "canary") || strings.Contains(text, secret(firstKey)) {
 				t.Errorf("something secret is in %q", text)
 			}
@@ -291,10 +291,10 @@ func TestNoSecretsAreLogged(t *testing.T) {
 
 func TestAnEventThatCannotBeReadIsRetried(t *testing.T) {
 	s, got := endpointOf(t, status(200))
-	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
-	w.says(1, "hello")
-	w.fails = entity.Errorf(entity.Overloaded, "too many queries wait; try again")
-	if err := w.perform(1, 1); err == nil || w.counted("acme", unread) != 1 {
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+	fx.says(1, "hello")
+	fx.fails = entity.Errorf(entity.Overloaded, "too many queries wait; try again")
+	if err := fx.perform(1, 1); err == nil || fx.counted("acme", unreadable) != 1 {
 		t.Errorf("error = %v, want that it could not be read", err)
 	}
 	if len(got) > 0 {
@@ -304,21 +304,21 @@ func TestAnEventThatCannotBeReadIsRetried(t *testing.T) {
 
 func TestADeletedEventIsNotSent(t *testing.T) {
 	s, got := endpointOf(t, status(200))
-	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
-	if err := w.perform(1, 1); err != nil || w.counted("acme", vanished) != 1 || len(got) > 0 {
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+	if err := fx.perform(1, 1); err != nil || fx.counted("acme", vanished) != 1 || len(got) > 0 {
 		t.Errorf("error = %v, %d requests; want neither", err, len(got))
 	}
 }
 
 func TestEventsOfATenantWithoutAWebhookAreNotSent(t *testing.T) {
-	w := serving(t, map[string]outbound.Webhook{"bolt": {}})
-	w.says(1, "hello")
+	fx := serving(t, map[string]outbound.Webhook{"bolt": {}})
+	fx.says(1, "hello")
 	for tenant := range entity.Tenant(4) {
-		if err := w.perform(tenant, 1); err != nil {
+		if err := fx.perform(tenant, 1); err != nil {
 			t.Errorf("tenant %d: error = %v", tenant, err)
 		}
 	}
-	if n := w.counted("", unconfigured); n != 4 {
+	if n := fx.counted("", unconfigured); n != 4 {
 		t.Errorf("unconfigured = %d, want 4", n)
 	}
 }
@@ -346,10 +346,10 @@ func TestAURLCannotLeadToThisMachine(t *testing.T) {
 	}
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
-			w := serving(t, map[string]outbound.Webhook{"acme": {URL: "http://example.com/", Secret: secret(firstKey), InsecureHTTP: true}})
-			w.endpoints["acme"].url = fmt.Sprintf("http://%s:%s/?canary=1", name, port) // Validate would refuse some of them.
-			w.says(1, "hello")
-			if err := w.perform(1, 1); err == nil {
+			fx := serving(t, map[string]outbound.Webhook{"acme": {URL: "http://example.com/", Secret: secret(firstKey), InsecureHTTP: true}})
+			fx.endpoints["acme"].url = fmt.Sprintf("http://%s:%s/?canary=1", name, port) // Validate would refuse some of them.
+			fx.says(1, "hello")
+			if err := fx.perform(1, 1); err == nil {
 				t.Error("the event was delivered")
 			} else if strings.Contains(err.Error(), "canary") {
 				t.Errorf("the error contains the URL: %v", err)
@@ -359,9 +359,9 @@ func TestAURLCannotLeadToThisMachine(t *testing.T) {
 			}
 		})
 	}
-	w := serving(t, map[string]outbound.Webhook{"acme": local("http://localhost:" + port)})
-	w.says(1, "hello")
-	if err := w.perform(1, 1); err != nil || len(connections) != 1 {
+	fx := serving(t, map[string]outbound.Webhook{"acme": local("http://localhost:" + port)})
+	fx.says(1, "hello")
+	if err := fx.perform(1, 1); err != nil || len(connections) != 1 {
 		t.Errorf("to a private address that is allowed: %v, %d connections; want one", err, len(connections))
 	}
 }

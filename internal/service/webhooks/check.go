@@ -26,13 +26,13 @@ const (
 	// maxChecks bounds the concurrent checks. 256: each takes a goroutine and a connection. If
 	// endpoints answer in 50 ms, this is enough for 5,000 messages a second.
 	maxChecks = 256
-	// The endpoint has one check of a person at a time, so that they cannot make it late. Further ones wait for checkPatience,
-	// and only fewChecks while half of all are in use.
-	fewChecks     = 4
-	checkPatience = 500 * time.Millisecond
-	// maxSentence bounds the length of the reason that the sender of a refused message sees,
+	// The endpoint has one check of a person at a time, so that they cannot make it late. Further ones wait for checkQueueTimeout,
+	// and only maxSenderChecksBusy while half of all are in use.
+	maxSenderChecksBusy = 4
+	checkQueueTimeout   = 500 * time.Millisecond
+	// maxReasonLength bounds the length of the reason that the sender of a refused message sees,
 	// in characters.
-	maxSentence = 200
+	maxReasonLength = 200
 )
 
 // A sender is somebody whose messages are checked.
@@ -41,8 +41,8 @@ type sender struct {
 	user   string
 }
 
-// A share is what a sender has of the checks in progress.
-type share struct {
+// A senderChecks is what a sender has of the checks in progress.
+type senderChecks struct {
 	checks int
 	turn   chan struct{} // full while the endpoint has one
 }
@@ -55,29 +55,29 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	from := sender{q.To.Tenant, q.Caller.User}
-	theirs := w.shares[from]
+	theirs := w.senders[from]
 	if theirs == nil {
-		theirs = &share{turn: make(chan struct{}, 1)}
+		theirs = &senderChecks{turn: make(chan struct{}, 1)}
 	}
-	if w.node == nil || w.stopped || w.checks >= maxChecks || w.checks >= maxChecks/2 && theirs.checks >= fewChecks {
+	if w.node == nil || w.stopped || w.checks >= maxChecks || w.checks >= maxChecks/2 && theirs.checks >= maxSenderChecksBusy {
 		q.Answer(&pb.CheckMessageResponse{Busy: true}, nil)
 		go done() // It ends when done returns.
 		return
 	}
 	w.checks++
 	theirs.checks++
-	w.shares[from] = theirs
-	l := w.line(q.To.Tenant)
-	w.crew.Go(func() { // It ends within checkPatience and checkTimeout.
+	w.senders[from] = theirs
+	tq := w.queue(q.To.Tenant)
+	w.group.Go(func() { // It ends within checkQueueTimeout and checkTimeout.
 		var resp *pb.CheckMessageResponse
-		err := w.crew.Try(func() (err error) {
-			resp, err = w.checkInTurn(l, q, theirs)
+		err := w.group.Try(func() (err error) {
+			resp, err = w.checkInTurn(tq, q, theirs)
 			return err
 		})
 		w.mu.Lock()
 		w.checks--
 		if theirs.checks--; theirs.checks == 0 {
-			delete(w.shares, from)
+			delete(w.senders, from)
 		}
 		w.mu.Unlock()
 		if err != nil {
@@ -90,44 +90,44 @@ func (w *Worker) Answer(q *entity.PendingAsk, done func()) {
 }
 
 // checkInTurn waits for the sender's turn. A server key needs none: the endpoint is its own.
-func (w *Worker) checkInTurn(l *line, q *entity.PendingAsk, theirs *share) (*pb.CheckMessageResponse, error) {
+func (w *Worker) checkInTurn(tq *tenantQueue, q *entity.PendingAsk, theirs *senderChecks) (*pb.CheckMessageResponse, error) {
 	if q.Caller.Key() == "" {
 		select {
 		case theirs.turn <- struct{}{}:
 			defer func() { <-theirs.turn }()
-		case <-time.After(checkPatience):
+		case <-time.After(checkQueueTimeout):
 			return &pb.CheckMessageResponse{Busy: true}, nil
 		}
 	}
-	return w.check(l, q)
+	return w.check(tq, q)
 }
 
 // failsAgain reports whether a check has failed for the same sender as the one before, which may be their doing, or while the
 // endpoint counts as down already. Such a one is only counted.
-func (w *Worker) failsAgain(l *line, user string, how outcome) bool {
+func (w *Worker) failsAgain(tq *tenantQueue, user string, how outcome) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	again := (how == late || how == unreachable) && l.checks.failures > 0 && (l.checked == user || w.now().Before(l.checks.held))
-	if l.checked = user; again {
-		w.count(l, how)
+	again := (how == timedOut || how == unreachable) && tq.checks.failures > 0 && (tq.checked == user || w.now().Before(tq.checks.pausedUntil))
+	if tq.checked = user; again {
+		w.count(tq, how)
 	}
 	return again
 }
 
 // check makes one attempt, or none while the endpoint counts as down.
-func (w *Worker) check(l *line, q *entity.PendingAsk) (*pb.CheckMessageResponse, error) {
-	endpoint, err := w.reach(l, &l.checks, entity.Ref{})
+func (w *Worker) check(tq *tenantQueue, q *entity.PendingAsk) (*pb.CheckMessageResponse, error) {
+	endpoint, err := w.availableEndpoint(tq, &tq.checks, entity.Ref{})
 	switch {
 	case err != nil:
 		return nil, err
 	case endpoint == nil:
 		return nil, errors.New("the tenant has no webhook")
 	}
-	ctx, cancel := context.WithTimeout(w.crew.Finishing(), checkTimeout)
+	ctx, cancel := context.WithTimeout(w.group.GraceContext(), checkTimeout)
 	defer cancel()
 	resp, how, err := endpoint.check(ctx, q, w.now())
-	if !w.failsAgain(l, q.Caller.User, how) {
-		w.learn(l, &l.checks, how, err)()
+	if !w.failsAgain(tq, q.Caller.User, how) {
+		w.updateHealth(tq, &tq.checks, how, err)()
 	}
 	if resp == nil {
 		return nil, err
@@ -140,19 +140,19 @@ func (w *Worker) check(l *line, q *entity.PendingAsk) (*pb.CheckMessageResponse,
 func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, now time.Time) (*pb.CheckMessageResponse, outcome, error) {
 	req, ok := q.Req.(*pb.CheckMessageRequest)
 	if !ok {
-		return nil, unread, errors.New("this server does not support this type of check")
+		return nil, unreadable, errors.New("this server does not support this type of check")
 	}
 	content, err := wire.AppendJSON(nil, req.Content)
 	if err != nil {
-		return nil, unread, fmt.Errorf("encode the message: %w", err)
+		return nil, unreadable, fmt.Errorf("encode the message: %w", err)
 	}
-	leaves := draftData{e.tenant, req.ConversationId, q.Caller.User, req.Seq, settingOf(req.Setting), content}
+	leaves := checkData{e.tenant, req.ConversationId, q.Caller.User, req.Seq, contextOf(req.Setting), content}
 	if err := processors.Checker.Admit(leaves); err != nil {
-		return nil, unread, err
+		return nil, unreadable, err
 	}
-	body, err := json.Marshal(draft{"message.check", now.UTC(), leaves})
+	body, err := json.Marshal(checkRequest{"message.check", now.UTC(), leaves})
 	if err != nil {
-		return nil, unread, fmt.Errorf("encode the check: %w", err)
+		return nil, unreadable, fmt.Errorf("encode the check: %w", err)
 	}
 	var answer bytes.Buffer
 	id := fmt.Sprintf("chk_%d_%s", req.ConversationId, strconv.FormatInt(now.UnixNano(), 36))
@@ -164,31 +164,31 @@ func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, now time.Tim
 	if err != nil {
 		return nil, how, err
 	}
-	resp, err := verdict(answer.Bytes())
+	resp, err := parseVerdict(answer.Bytes())
 	if err != nil {
-		return nil, broken, err
+		return nil, serverError, err
 	}
 	return resp, how, nil
 }
 
-// A draft is the body of a check.
-type draft struct {
+// A checkRequest is the body of a check.
+type checkRequest struct {
 	Type      string    `json:"type"`
 	Timestamp time.Time `json:"timestamp"`
-	Data      draftData `json:"data"`
+	Data      checkData `json:"data"`
 }
 
-type draftData struct {
+type checkData struct {
 	Tenant         string          `json:"tenant"`
 	ConversationID uint64          `json:"conversation_id"`
 	UserID         string          `json:"user_id"`
 	Seq            uint64          `json:"seq,omitempty"` // of the message that is edited
-	In             *setting        `json:"in,omitempty"`
+	In             *messageContext `json:"in,omitempty"`
 	Content        json.RawMessage `json:"content"`
 }
 
-// verdict reads an answer: empty, or {"refused": true, "reason": "a sentence for the sender"}.
-func verdict(answer []byte) (*pb.CheckMessageResponse, error) {
+// parseVerdict reads an answer: empty, or {"refused": true, "reason": "a sentence for the sender"}.
+func parseVerdict(answer []byte) (*pb.CheckMessageResponse, error) {
 	var said struct {
 		Refused bool   `json:"refused"`
 		Reason  string `json:"reason"`
@@ -199,8 +199,8 @@ func verdict(answer []byte) (*pb.CheckMessageResponse, error) {
 		return nil, errors.New("the endpoint's answer to a check is not a JSON object with refused and reason")
 	}
 	reason := strings.ToValidUTF8(said.Reason, "�")
-	if utf8.RuneCountInString(reason) > maxSentence {
-		reason = string([]rune(reason)[:maxSentence]) + "…"
+	if utf8.RuneCountInString(reason) > maxReasonLength {
+		reason = string([]rune(reason)[:maxReasonLength]) + "…"
 	}
 	return &pb.CheckMessageResponse{Refused: said.Refused, Reason: reason}, nil
 }

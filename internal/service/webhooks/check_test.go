@@ -14,18 +14,18 @@ import (
 )
 
 // checked has the webhook check one of ann's messages.
-func (w *world) checked(text string) entity.Outcome {
-	w.t.Helper()
-	return wait(w.t, w.beginCheck("ann", text))
+func (fx *fixture) checked(text string) entity.Outcome {
+	fx.t.Helper()
+	return wait(fx.t, fx.beginCheck("ann", text))
 }
 
-func (w *world) beginCheck(user, text string) <-chan entity.Outcome {
+func (fx *fixture) beginCheck(user, text string) <-chan entity.Outcome {
 	q := &entity.PendingAsk{
 		To: entity.Ref{Tenant: 1, Kind: pb.Kind_OUTSIDE}, Caller: entity.Caller{Tenant: 1, User: user},
 		Req: &pb.CheckMessageRequest{ConversationId: conversation, Content: pb.TextContent(text)},
 	}
 	over := make(chan entity.Outcome, 1)
-	w.Answer(q, func() { over <- q.Outcome() })
+	fx.Answer(q, func() { over <- q.Outcome() })
 	return over
 }
 
@@ -43,19 +43,19 @@ func TestATenantChecksMessages(t *testing.T) {
 		"slow": func(_ http.ResponseWriter, r *http.Request) {
 			select {
 			case <-r.Context().Done():
-			case <-time.After(patience):
+			case <-time.After(testTimeout):
 			}
 		},
 	}
 	var said atomic.Value // the name of the endpoint's next answer
 	server, got := endpointOf(t, func(rw http.ResponseWriter, r *http.Request) { answers[said.Load().(string)](rw, r) })
-	w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
 	for _, c := range []struct{ text, want string }{
 		{"fine", "accepted"}, {"polite", "accepted"}, {"bad", "refused: no"}, {"large", "refused: "},
 		{"nonsense", "unanswered"}, {"foreign", "unanswered"}, {"broken", "unanswered"}, {"slow", "unanswered"}, {"fine", "accepted"},
 	} {
 		said.Store(c.text)
-		out, how := w.checked(c.text), "accepted"
+		out, how := fx.checked(c.text), "accepted"
 		if out.Err != nil {
 			how = "unanswered"
 		} else if resp := out.Reply.(*pb.CheckMessageResponse); resp.Refused {
@@ -79,29 +79,29 @@ func TestWhoHasNoWebhookHasNoCheck(t *testing.T) {
 func TestAnEndpointThatAnswersIsAskedWhateverItHasRefused(t *testing.T) {
 	var code atomic.Int64
 	server, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
-	for what, fail := range map[string]func(*world){
-		"events": func(w *world) { wait(t, w.begin(1, 1)) },
-		"checks": func(w *world) { w.checked("odd") },
+	for what, fail := range map[string]func(*fixture){
+		"events": func(fx *fixture) { wait(t, fx.begin(1, 1)) },
+		"checks": func(fx *fixture) { fx.checked("odd") },
 	} {
-		w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
-		w.now = func() time.Time { return time.Unix(1, 0) }
-		w.says(1, "odd")
+		fx := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+		fx.now = func() time.Time { return time.Unix(1, 0) }
+		fx.says(1, "odd")
 		code.Store(404)
-		for range breakAfter {
-			fail(w)
+		for range breakerThreshold {
+			fail(fx)
 		}
 		code.Store(204)
-		if out := w.checked("hello"); out.Err != nil {
+		if out := fx.checked("hello"); out.Err != nil {
 			t.Errorf("after refused %s: %v, want an answer", what, out.Err)
 		}
 	}
 }
 
 func TestABurstOfChecksIsRefusedAndLeavesRoomForOthers(t *testing.T) {
-	w := serving(t, map[string]outbound.Webhook{"acme": local("http://127.0.0.1:1")})
-	w.checks, w.shares[sender{1, "ann"}] = maxChecks/2, &share{checks: maxChecks / 2}
+	fx := serving(t, map[string]outbound.Webhook{"acme": local("http://127.0.0.1:1")})
+	fx.checks, fx.senders[sender{1, "ann"}] = maxChecks/2, &senderChecks{checks: maxChecks / 2}
 	for user, want := range map[string]bool{"ann": true, "bob": false} {
-		if resp, _ := wait(t, w.beginCheck(user, "hello")).Reply.(*pb.CheckMessageResponse); resp.GetBusy() != want {
+		if resp, _ := wait(t, fx.beginCheck(user, "hello")).Reply.(*pb.CheckMessageResponse); resp.GetBusy() != want {
 			t.Errorf("for %s the server is busy: %t, want %t", user, !want, want)
 		}
 	}
@@ -118,23 +118,23 @@ func TestOneSenderCannotMakeAnEndpointCountAsDown(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
-	w.now = func() time.Time { return time.Unix(1, 0) }
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+	fx.now = func() time.Time { return time.Unix(1, 0) }
 	var burst []<-chan entity.Outcome
 	for range 100 {
-		burst = append(burst, w.beginCheck("ann", "slow"))
+		burst = append(burst, fx.beginCheck("ann", "slow"))
 	}
 	for _, over := range burst {
 		wait(t, over)
 	}
-	if close(free); asked.Load() > breakAfter {
+	if close(free); asked.Load() > breakerThreshold {
 		t.Errorf("the endpoint has got %d checks of one sender at once", asked.Load())
 	}
-	for range 2 * breakAfter {
-		w.checked("what the endpoint fails at")
+	for range 2 * breakerThreshold {
+		fx.checked("what the endpoint fails at")
 	}
 	working.Store(true)
-	if out := wait(t, w.beginCheck("bob", "hello")); out.Err != nil {
+	if out := wait(t, fx.beginCheck("bob", "hello")); out.Err != nil {
 		t.Errorf("somebody else gets %v, want an answer", out.Err)
 	}
 }
@@ -149,9 +149,9 @@ func TestAnEndpointGetsOneCheckOfASenderAtATime(t *testing.T) {
 		time.Sleep(20 * time.Millisecond)
 	}))
 	defer server.Close()
-	w := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(server.URL)})
 	for range 2 { // Also after quick answers: the next texts may be longer.
-		for _, over := range []<-chan entity.Outcome{w.beginCheck("ann", "one"), w.beginCheck("ann", "two")} {
+		for _, over := range []<-chan entity.Outcome{fx.beginCheck("ann", "one"), fx.beginCheck("ann", "two")} {
 			wait(t, over)
 		}
 	}

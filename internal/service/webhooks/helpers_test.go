@@ -22,8 +22,8 @@ import (
 	"kith/internal/outbound"
 )
 
-// patience is how long a test waits for something that should happen.
-const patience = 20 * time.Second
+// testTimeout is how long a test waits for something that should happen.
+const testTimeout = 20 * time.Second
 
 // tenantNames are the tenants of a world. Their numbers are their positions, starting
 // with 1.
@@ -42,8 +42,8 @@ func local(url string) outbound.Webhook {
 	return outbound.Webhook{URL: url, Secret: secret(firstKey), InsecureHTTP: true, InsecurePrivateAddresses: true}
 }
 
-// A world is a Worker with its own log, and a node that answers from a map.
-type world struct {
+// A fixture is a Worker with its own log, and a node that answers from a map.
+type fixture struct {
 	*Worker
 	t       testing.TB
 	metrics *prometheus.Registry
@@ -54,54 +54,54 @@ type world struct {
 	fails *entity.Error
 }
 
-// newWorld makes a Worker that does not serve yet. It is stopped when the test ends.
-func newWorld(t testing.TB, hooks map[string]outbound.Webhook) *world {
+// newFixture makes a Worker that does not serve yet. It is stopped when the test ends.
+func newFixture(t testing.TB, hooks map[string]outbound.Webhook) *fixture {
 	t.Helper()
 	registry, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{t: t, metrics: prometheus.NewRegistry(), log: &lockedBuffer{}, shown: map[uint64]*pb.ShowWebhookResponse{}}
-	w.Worker, err = New(Config{
-		Registry: registry, Webhooks: hooks, Version: "test", Metrics: w.metrics,
-		Log: slog.New(slog.NewTextHandler(w.log, nil)),
+	fx := &fixture{t: t, metrics: prometheus.NewRegistry(), log: &lockedBuffer{}, shown: map[uint64]*pb.ShowWebhookResponse{}}
+	fx.Worker, err = New(Config{
+		Registry: registry, Webhooks: hooks, Version: "test", Metrics: fx.metrics,
+		Log: slog.New(slog.NewTextHandler(fx.log, nil)),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { w.Stop(context.Background()) })
-	return w
+	t.Cleanup(func() { fx.Stop(context.Background()) })
+	return fx
 }
 
 // serving returns a world that serves.
-func serving(t testing.TB, hooks map[string]outbound.Webhook) *world {
+func serving(t testing.TB, hooks map[string]outbound.Webhook) *fixture {
 	t.Helper()
-	w := newWorld(t, hooks)
-	w.serve()
-	return w
+	fx := newFixture(t, hooks)
+	fx.serve()
+	return fx
 }
 
-func (w *world) serve() {
-	w.t.Helper()
-	if err := w.Serve(w); err != nil {
-		w.t.Fatal(err)
+func (fx *fixture) serve() {
+	fx.t.Helper()
+	if err := fx.Serve(fx); err != nil {
+		fx.t.Fatal(err)
 	}
 }
 
 // Submit returns what the webhooks feature would return.
-func (w *world) Submit(call *entity.Call, done func(entity.Result)) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	resp := w.shown[call.Req.(*pb.ShowWebhookRequest).Seq]
+func (fx *fixture) Submit(call *entity.Call, done func(entity.Result)) {
+	fx.mu.Lock()
+	defer fx.mu.Unlock()
+	resp := fx.shown[call.Req.(*pb.ShowWebhookRequest).Seq]
 	if resp == nil {
 		resp = &pb.ShowWebhookResponse{}
 	}
-	r := entity.Result{Reply: resp, Err: w.fails}
+	r := entity.Result{Reply: resp, Err: fx.fails}
 	go done(r)
 }
 
 // Tenant returns the number of a tenant in tenantNames.
-func (w *world) Tenant(name string) (entity.Tenant, bool) {
+func (fx *fixture) Tenant(name string) (entity.Tenant, bool) {
 	for i, n := range tenantNames {
 		if n == name {
 			return entity.Tenant(i + 1), true
@@ -111,31 +111,31 @@ func (w *world) Tenant(name string) (entity.Tenant, bool) {
 }
 
 // says adds a message to the log.
-func (w *world) says(seq uint64, text string) {
-	w.t.Helper()
+func (fx *fixture) says(seq uint64, text string) {
+	fx.t.Helper()
 	body, err := (&pb.MessageSent{Content: pb.TextContent(text)}).MarshalVT()
 	if err != nil {
-		w.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.shown[seq] = &pb.ShowWebhookResponse{Type: "message.sent", Event: &pb.Event{Type: 0x10, Seq: seq, At: 1_700_000_000_123, By: "ann", Body: body}}
+	fx.mu.Lock()
+	defer fx.mu.Unlock()
+	fx.shown[seq] = &pb.ShowWebhookResponse{Type: "message.sent", Event: &pb.Event{Type: 0x10, Seq: seq, At: 1_700_000_000_123, By: "ann", Body: body}}
 }
 
 // conversation has all events.
 const conversation = 4711
 
 // begin starts the delivery of an event. The channel receives the outcome.
-func (w *world) begin(tenant entity.Tenant, seq uint64) <-chan error {
+func (fx *fixture) begin(tenant entity.Tenant, seq uint64) <-chan error {
 	how := make(chan error, 1)
-	w.Handle(entity.JournalEntry{Ref: entity.Conversation(tenant, conversation), Seq: seq}, func(err error) { how <- err })
+	fx.Handle(entity.JournalEntry{Ref: entity.Conversation(tenant, conversation), Seq: seq}, func(err error) { how <- err })
 	return how
 }
 
 // perform delivers an event and waits for the outcome.
-func (w *world) perform(tenant entity.Tenant, seq uint64) error {
-	w.t.Helper()
-	return wait(w.t, w.begin(tenant, seq))
+func (fx *fixture) perform(tenant entity.Tenant, seq uint64) error {
+	fx.t.Helper()
+	return wait(fx.t, fx.begin(tenant, seq))
 }
 
 // wait receives a value from a channel, and fails after patience.
@@ -144,18 +144,18 @@ func wait[T any](t testing.TB, from <-chan T) T {
 	select {
 	case v := <-from:
 		return v
-	case <-time.After(patience):
-		t.Fatalf("nothing happened for %v", patience)
+	case <-time.After(testTimeout):
+		t.Fatalf("nothing happened for %v", testTimeout)
 		panic("unreachable")
 	}
 }
 
 // counted returns how many attempts of a tenant had an outcome.
-func (w *world) counted(tenant string, how outcome) int {
-	w.t.Helper()
-	families, err := w.metrics.Gather()
+func (fx *fixture) counted(tenant string, how outcome) int {
+	fx.t.Helper()
+	families, err := fx.metrics.Gather()
 	if err != nil {
-		w.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
 	for _, f := range families {
 		if f.GetName() != "kith_webhook_attempts_total" {

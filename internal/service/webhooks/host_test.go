@@ -30,8 +30,8 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// A real is a Worker with a real host and a real store, in memory.
-type real struct {
+// A hostFixture is a Worker with a real host and a real store, in memory.
+type hostFixture struct {
 	t      testing.TB
 	disk   vfs.FS
 	url    string
@@ -43,17 +43,17 @@ type real struct {
 	worker *Worker
 }
 
-func newReal(t testing.TB, url string) *real {
+func newHostFixture(t testing.TB, url string) *hostFixture {
 	t.Helper()
 	policy, ok := entity.Profile("bench")
 	if !ok {
 		t.Fatal("there is no profile bench")
 	}
-	return &real{t: t, disk: vfs.NewMem(), url: url, policy: policy}
+	return &hostFixture{t: t, disk: vfs.NewMem(), url: url, policy: policy}
 }
 
 // start runs the server until stop is called.
-func (r *real) start() {
+func (r *hostFixture) start() {
 	r.t.Helper()
 	var err error
 	r.reg, err = entity.New(feature.All...)
@@ -71,9 +71,9 @@ func (r *real) start() {
 	must(r.t, r.worker.Serve(r.host))
 }
 
-func (r *real) stop() {
+func (r *hostFixture) stop() {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	r.worker.Stop(ctx)
 	must(r.t, r.host.Stop(ctx))
@@ -81,7 +81,7 @@ func (r *real) stop() {
 }
 
 // call makes a call as a user and returns the reply.
-func call[Resp any](r *real, user, method string, req entity.Message) Resp {
+func call[Resp any](r *hostFixture, user, method string, req entity.Message) Resp {
 	r.t.Helper()
 	tenant, _ := r.host.Tenant("acme")
 	caller := entity.UserCaller(tenant, user, "phone")
@@ -99,13 +99,13 @@ func call[Resp any](r *real, user, method string, req entity.Message) Resp {
 }
 
 // direct opens a conversation of two users, which has one event then.
-func (r *real) direct(a, b string) uint64 {
+func (r *hostFixture) direct(a, b string) uint64 {
 	r.t.Helper()
 	call[*pb.OpenDirectResponse](r, a, "Directs.Open", &pb.OpenDirectRequest{UserId: b})
 	return call[*pb.OpenDirectResponse](r, b, "Directs.Open", &pb.OpenDirectRequest{UserId: a}).ConversationId // Otherwise they would have to accept a request.
 }
 
-func (r *real) say(conversation uint64, text string) uint64 {
+func (r *hostFixture) say(conversation uint64, text string) uint64 {
 	r.t.Helper()
 	content := pb.TextContent(text)
 	return call[*pb.SendResponse](r, "ann", "Messages.Send", &pb.SendRequest{ConversationId: conversation, Content: content}).Seq
@@ -113,33 +113,33 @@ func (r *real) say(conversation uint64, text string) uint64 {
 
 // parks waits until the given number of dead letters is durable. Between two checks it
 // makes a call that has to wait for its turn, so that it does not have to sleep.
-func (r *real) parks(conversation uint64, want int) {
+func (r *hostFixture) parks(conversation uint64, want int) {
 	r.t.Helper()
-	for deadline := time.Now().Add(patience); ; {
+	for deadline := time.Now().Add(testTimeout); ; {
 		_, all, err := r.host.DeadLetters(0)
 		must(r.t, err)
 		if all == want {
 			return
 		}
 		if time.Now().After(deadline) {
-			r.t.Fatalf("%d dead letters after %v, want %d", all, patience, want)
+			r.t.Fatalf("%d dead letters after %v, want %d", all, testTimeout, want)
 		}
 		call[*pb.DeleteResponse](r, "ann", "Messages.Delete", &pb.DeleteRequest{ConversationId: conversation, Seqs: []uint64{2}})
 	}
 }
 
-// A tape is an endpoint that records the events that it accepts.
-type tape struct {
+// A recorder is an endpoint that records the events that it accepts.
+type recorder struct {
 	url      string
 	down     atomic.Bool   // refuses every request
 	flaky    atomic.Bool   // refuses every second request
 	requests chan struct{} // one for each request
 	number   atomic.Int32  // of requests so far
-	kept     chan kept
+	kept     chan recordedEvent
 }
 
-// A kept event is what a tape records of it.
-type kept struct {
+// A recordedEvent event is what a tape records of it.
+type recordedEvent struct {
 	Data struct {
 		ConversationID uint64 `json:"conversation_id"`
 		Event          struct {
@@ -150,11 +150,11 @@ type kept struct {
 	} `json:"data"`
 }
 
-func newTape(t testing.TB) *tape {
+func newRecorder(t testing.TB) *recorder {
 	const most = 10_000 // More than any test sends.
-	p := &tape{requests: make(chan struct{}, most), kept: make(chan kept, most)}
+	p := &recorder{requests: make(chan struct{}, most), kept: make(chan recordedEvent, most)}
 	s := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-		var k kept
+		var k recordedEvent
 		if err := json.NewDecoder(r.Body).Decode(&k); err != nil {
 			t.Errorf("a body: %v", err)
 		}
@@ -172,7 +172,7 @@ func newTape(t testing.TB) *tape {
 
 // inOrder waits for the events of several conversations, each from the first to the
 // given last seq. It fails if an event arrives out of order or twice.
-func (p *tape) inOrder(t testing.TB, last map[uint64]uint64) {
+func (p *recorder) inOrder(t testing.TB, last map[uint64]uint64) {
 	t.Helper()
 	next := map[uint64]uint64{}
 	for left := len(last); left > 0; {
@@ -187,9 +187,9 @@ func (p *tape) inOrder(t testing.TB, last map[uint64]uint64) {
 }
 
 func TestEventsOfAConversationComeInOrderHoweverOftenTheyFail(t *testing.T) {
-	p := newTape(t)
+	p := newRecorder(t)
 	p.flaky.Store(true)
-	r := newReal(t, p.url)
+	r := newHostFixture(t, p.url)
 	r.start()
 	last := map[uint64]uint64{}
 	for _, peer := range []string{"bob", "cat", "dan"} {
@@ -205,9 +205,9 @@ func TestEventsOfAConversationComeInOrderHoweverOftenTheyFail(t *testing.T) {
 // If there are more events than the host keeps in memory for one conversation, the others
 // wait in the store, also across a restart.
 func TestEventsComeInOrderAfterALongOutage(t *testing.T) {
-	p := newTape(t)
+	p := newRecorder(t)
 	p.down.Store(true)
-	r := newReal(t, p.url)
+	r := newHostFixture(t, p.url)
 	r.start()
 	conversation := r.direct("ann", "bob")
 	for range 50 {
@@ -226,9 +226,9 @@ func TestEventsComeInOrderAfterALongOutage(t *testing.T) {
 }
 
 func TestARevokedMessageIsSentWithoutContent(t *testing.T) {
-	p := newTape(t)
+	p := newRecorder(t)
 	p.down.Store(true)
-	r := newReal(t, p.url)
+	r := newHostFixture(t, p.url)
 	r.start()
 	conversation := r.direct("ann", "bob")
 	revoked, edited := r.say(conversation, "canary"), r.say(conversation, "canary")
@@ -249,9 +249,9 @@ func TestARevokedMessageIsSentWithoutContent(t *testing.T) {
 }
 
 func TestDeadLettersCanBeReplayed(t *testing.T) {
-	p := newTape(t)
+	p := newRecorder(t)
 	p.down.Store(true)
-	r := newReal(t, p.url)
+	r := newHostFixture(t, p.url)
 	host.TaskGiveUp.Set(&r.policy, time.Millisecond)
 	r.start()
 	conversation := r.direct("ann", "bob")
@@ -275,7 +275,7 @@ func TestDeadLettersCanBeReplayed(t *testing.T) {
 func BenchmarkRequest(b *testing.B) {
 	receiver := httptest.NewServer(status(http.StatusNoContent))
 	defer receiver.Close()
-	r := newReal(b, receiver.URL)
+	r := newHostFixture(b, receiver.URL)
 	r.start()
 	defer r.stop()
 	tenant, _ := r.host.Tenant("acme")

@@ -20,20 +20,20 @@ const (
 	redirected  outcome = "redirected" // 3xx; redirects are not followed
 	refused     outcome = "refused"    // 4xx
 	gone        outcome = "gone"       // 410: the endpoint wants no more events
-	broken      outcome = "broken"     // 5xx or an invalid status
-	late        outcome = outbound.Late
+	serverError outcome = "broken"     // 5xx or an invalid status
+	timedOut    outcome = outbound.Timeout
 	notPublic   outcome = outbound.NotPublic
 	untrusted   outcome = outbound.Untrusted
 	unreachable outcome = outbound.Unreachable
-	unread      outcome = "unread"      // the event could not be read from the log
+	unreadable  outcome = "unread"      // the event could not be read from the log
 	interrupted outcome = "interrupted" // the server was shutting down
-	held        outcome = "held"        // not tried, because the endpoint has failed too often
-	crowded     outcome = "crowded"     // too many tasks of the tenant were waiting
+	circuitOpen outcome = "held"        // not tried, because the endpoint has failed too often
+	queueFull   outcome = "crowded"     // too many tasks of the tenant were waiting
 )
 
-// seconds are the bucket limits of the histogram: from a host in the same network to
+// latencyBuckets are the bucket limits of the histogram: from a host in the same network to
 // attemptTimeout.
-var seconds = []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}
+var latencyBuckets = []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}
 
 // metrics are the metrics of a Worker. The number of tenants is bounded by the
 // configuration.
@@ -50,7 +50,7 @@ func newMetrics(r prometheus.Registerer) (*metrics, error) {
 			Name: "kith_webhook_attempts_total", Help: "Attempts to deliver an event to a tenant's webhook, by how they ended.",
 		}, []string{"tenant", "outcome"}),
 		took: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "kith_webhook_attempt_seconds", Buckets: seconds, Help: "How long an attempt took.",
+			Name: "kith_webhook_attempt_seconds", Buckets: latencyBuckets, Help: "How long an attempt took.",
 		}),
 		inFlight: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "kith_webhook_in_flight", Help: "Attempts in progress.",

@@ -9,8 +9,8 @@ import (
 	"kith/actors/entity"
 )
 
-// maxRemembered bounds the attempts of a tenant that an operator can see. 50 fill two screens.
-const maxRemembered = 50
+// maxRecentAttempts bounds the attempts of a tenant that an operator can see. 50 fill two screens.
+const maxRecentAttempts = 50
 
 // A Status says how the webhook of a tenant is.
 type Status struct {
@@ -35,15 +35,15 @@ type Attempt struct {
 func (w *Worker) Status(t entity.Tenant) (s Status, ok bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l := w.line(t)
-	if l.endpoint == nil {
+	tq := w.queue(t)
+	if tq.endpoint == nil {
 		return s, false
 	}
-	if u, err := url.Parse(l.endpoint.url); err == nil {
+	if u, err := url.Parse(tq.endpoint.url); err == nil {
 		s.Host = u.Host
 	}
-	s.Failures, s.Attempts = l.events.failures+l.checks.failures, append([]Attempt{}, l.attempts...)
-	for _, h := range []health{l.events, l.checks} {
+	s.Failures, s.Attempts = tq.events.failures+tq.checks.failures, append([]Attempt{}, tq.attempts...)
+	for _, h := range []health{tq.events, tq.checks} {
 		if h.failures > 0 {
 			s.Error = fmt.Sprint(h.last)
 		}
@@ -56,16 +56,16 @@ func (w *Worker) Status(t entity.Tenant) (s Status, ok bool) {
 func (w *Worker) Resume(t entity.Tenant) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l := w.line(t)
-	l.events.held, l.checks.held = time.Time{}, time.Time{}
+	tq := w.queue(t)
+	tq.events.pausedUntil, tq.checks.pausedUntil = time.Time{}, time.Time{}
 }
 
-func (w *Worker) remember(t entity.Tenant, a Attempt, err error) {
+func (w *Worker) recordAttempt(t entity.Tenant, a Attempt, err error) {
 	if a.TookMs = float64(time.Since(a.At).Microseconds()) / 1000; err != nil {
 		a.Error = err.Error()
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l := w.line(t)
-	l.attempts = append(l.attempts[max(0, len(l.attempts)-maxRemembered+1):], a)
+	tq := w.queue(t)
+	tq.attempts = append(tq.attempts[max(0, len(tq.attempts)-maxRecentAttempts+1):], a)
 }

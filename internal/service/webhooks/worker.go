@@ -29,16 +29,16 @@ const (
 	// maxWaiting bounds the tasks of one tenant that wait here. Further tasks go back
 	// to the host, which retries them later. 10,000: each takes about 100 bytes.
 	maxWaiting = 10_000
-	// breakAfter is the number of consecutive failures after which an endpoint counts as down.
+	// breakerThreshold is the number of consecutive failures after which an endpoint counts as down.
 	// Its tasks then fail without an attempt: otherwise a thousand conversations would try it
 	// a hundred times a second. 20: a restart of the endpoint causes fewer. While it still answers,
 	// each event has its first attempt, because somebody may have provoked the errors.
-	breakAfter = 20
-	// holdFirst is the first pause after an endpoint counts as down. After the pause one
-	// attempt is made. If it fails, the pause doubles, up to holdMost, which is also the
+	breakerThreshold = 20
+	// minBreakerPause is the first pause after an endpoint counts as down. After the pause one
+	// attempt is made. If it fails, the pause doubles, up to maxBreakerPause, which is also the
 	// longest time until a recovered endpoint is noticed.
-	holdFirst = time.Second
-	holdMost  = 30 * time.Second
+	minBreakerPause = time.Second
+	maxBreakerPause = 30 * time.Second
 	// stopGrace is how long attempts in progress may continue when the server shuts
 	// down. 1 s: most responses arrive in that time. An interrupted event may be
 	// delivered twice.
@@ -49,8 +49,8 @@ const (
 	MaxConnections = maxInFlight + maxChecks + 2*outbound.MaxIdleConnections
 )
 
-// Follower is the name under which a Worker follows the journal.
-const Follower = "webhooks"
+// ConsumerName is the name under which a Worker follows the journal.
+const ConsumerName = "webhooks"
 
 // Config is the configuration of a Worker.
 type Config struct {
@@ -65,20 +65,20 @@ type Config struct {
 // A Worker makes one attempt at each event that it is given. Events wait until Serve is
 // called; then tenants take turns.
 type Worker struct {
-	config      Config
-	show        *entity.Method // reads an event
-	showAccount *entity.Method // reads one of a user
-	showReport  *entity.Method // reads one of a tenant
-	guarded     *http.Transport
-	open        *http.Transport // may also connect to addresses that are not public
-	metrics     *metrics
+	config       Config
+	show         *entity.Method // reads an event
+	showAccount  *entity.Method // reads one of a user
+	showReport   *entity.Method // reads one of a tenant
+	publicOnly   *http.Transport
+	unrestricted *http.Transport // may also connect to addresses that are not public
+	metrics      *metrics
 
 	// These are the constants of the same names and time.Now, except in tests.
 	attemptTimeout                     time.Duration
 	now                                func() time.Time
 	maxInFlight, perTenant, maxWaiting int
 
-	crew *workgroup.Crew // attempts and checks
+	group *workgroup.Group // attempts and checks
 
 	wanted atomic.Pointer[map[entity.Tenant]bool] // the tenants that have a webhook; nil before Serve
 
@@ -87,15 +87,15 @@ type Worker struct {
 	node      invoke.Node // nil before Serve
 	stopped   bool
 	deferred  bool // events wait; messages are checked
-	lines     map[entity.Tenant]*line
-	turns     []*line // lines that may start an attempt; the next one comes first
+	queues    map[entity.Tenant]*tenantQueue
+	runnable  []*tenantQueue // lines that may start an attempt; the next one comes first
 	inFlight  int
 	checks    int // in progress
-	shares    map[sender]*share
+	senders   map[sender]*senderChecks
 }
 
-// A line is the queue of one tenant. Worker.mu guards it.
-type line struct {
+// A tenantQueue is the queue of one tenant. Worker.mu guards it.
+type tenantQueue struct {
 	endpoint       *endpoint // nil: the tenant has no webhook
 	waiting        []task
 	inFlight       int
@@ -108,10 +108,10 @@ type line struct {
 
 // A health says how an endpoint has answered one kind of request.
 type health struct {
-	failures int       // consecutive; 0 after a success
-	held     time.Time // no attempts are made before this time
-	last     error     // of the last failure
-	answers  bool      // the last failure was a status for an event
+	failures    int       // consecutive; 0 after a success
+	pausedUntil time.Time // no attempts are made before this time
+	last        error     // of the last failure
+	answers     bool      // the last failure was a status for an event
 	// failed has the entities whose last attempt has failed, at most maxWaiting. It is nil for checks.
 	failed map[entity.Ref]bool
 }
@@ -123,8 +123,8 @@ type task struct {
 }
 
 var (
-	errCrowded  = errors.New("too many deliveries of this tenant are waiting")
-	errStopping = errors.New("the server is shutting down")
+	errQueueFull = errors.New("too many deliveries of this tenant are waiting")
+	errStopping  = errors.New("the server is shutting down")
 )
 
 // New returns a Worker. It makes no attempts before Serve.
@@ -135,8 +135,8 @@ func New(cfg Config) (*Worker, error) {
 	w := &Worker{
 		config: cfg, attemptTimeout: attemptTimeout, now: time.Now,
 		maxInFlight: maxInFlight, perTenant: maxInFlightPerTenant, maxWaiting: maxWaiting,
-		guarded: outbound.NewTransport(false), open: outbound.NewTransport(true),
-		endpoints: map[string]*endpoint{}, lines: map[entity.Tenant]*line{}, shares: map[sender]*share{},
+		publicOnly: outbound.NewTransport(false), unrestricted: outbound.NewTransport(true),
+		endpoints: map[string]*endpoint{}, queues: map[entity.Tenant]*tenantQueue{}, senders: map[sender]*senderChecks{},
 	}
 	if w.show = cfg.Registry.ByName(showMethod); w.show == nil {
 		return nil, fmt.Errorf("no feature has the method %s", showMethod)
@@ -154,7 +154,7 @@ func New(cfg Config) (*Worker, error) {
 	}
 	var err error
 	w.metrics, err = newMetrics(cfg.Metrics)
-	w.crew = workgroup.New(cfg.Log)
+	w.group = workgroup.New(cfg.Log)
 	return w, err
 }
 
@@ -163,9 +163,9 @@ func (w *Worker) endpoint(tenant string, hook outbound.Webhook) (*endpoint, erro
 	if err := hook.Validate(); err != nil {
 		return nil, err
 	}
-	e := &endpoint{hook: hook, tenant: tenant, url: hook.URL, agent: "kith/" + w.config.Version, transport: w.guarded, now: w.config.SignedAt}
+	e := &endpoint{hook: hook, tenant: tenant, url: hook.URL, agent: "kith/" + w.config.Version, transport: w.publicOnly, now: w.config.SignedAt}
 	if hook.InsecurePrivateAddresses {
-		e.transport = w.open
+		e.transport = w.unrestricted
 	}
 	return e, nil
 }
@@ -198,11 +198,11 @@ func (w *Worker) assign(tenant string, e *endpoint) error {
 	if !ok {
 		return fmt.Errorf("tenant %s has no number", tenant)
 	}
-	l := w.line(number)
-	l.endpoint, l.events, l.checks, l.dropping = e, health{}, health{}, false
+	tq := w.queue(number)
+	tq.endpoint, tq.events, tq.checks, tq.dropping = e, health{}, health{}, false
 	wanted := map[entity.Tenant]bool{}
-	for t, l := range w.lines {
-		wanted[t] = l.endpoint != nil
+	for t, tq := range w.queues {
+		wanted[t] = tq.endpoint != nil
 	}
 	w.wanted.Store(&wanted)
 	return nil
@@ -247,17 +247,17 @@ func (w *Worker) Defer() (deliver func()) {
 func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l := w.line(e.Ref.Tenant)
+	tq := w.queue(e.Ref.Tenant)
 	switch {
 	case w.stopped:
 		go done(errStopping) // It ends when done returns.
-	case len(l.waiting) >= w.maxWaiting:
-		w.count(l, crowded)
-		go done(errCrowded)
+	case len(tq.waiting) >= w.maxWaiting:
+		w.count(tq, queueFull)
+		go done(errQueueFull)
 	default:
-		l.waiting = append(l.waiting, task{e, done})
+		tq.waiting = append(tq.waiting, task{e, done})
 		w.metrics.waiting.Inc()
-		w.list(l)
+		w.markRunnable(tq)
 		w.dispatch()
 	}
 }
@@ -270,18 +270,18 @@ func (w *Worker) Stop(ctx context.Context) {
 	w.stopped = true
 	w.mu.Unlock()
 	w.Yield()
-	w.crew.Stop(ctx, stopGrace)
-	w.guarded.CloseIdleConnections()
-	w.open.CloseIdleConnections()
+	w.group.Stop(ctx, stopGrace)
+	w.publicOnly.CloseIdleConnections()
+	w.unrestricted.CloseIdleConnections()
 }
 
 // Yield fails the attempts that have not begun, because another node leads now and makes them.
 func (w *Worker) Yield() {
 	w.mu.Lock()
 	var left []task
-	for _, l := range w.lines {
-		left = append(left, l.waiting...)
-		l.waiting = nil
+	for _, tq := range w.queues {
+		left = append(left, tq.waiting...)
+		tq.waiting = nil
 	}
 	w.metrics.waiting.Set(0)
 	w.mu.Unlock()
@@ -290,87 +290,87 @@ func (w *Worker) Yield() {
 	}
 }
 
-// line returns the queue of a tenant. w.mu is held.
-func (w *Worker) line(t entity.Tenant) *line {
-	if w.lines[t] == nil {
-		w.lines[t] = &line{}
+// queue returns the queue of a tenant. w.mu is held.
+func (w *Worker) queue(t entity.Tenant) *tenantQueue {
+	if w.queues[t] == nil {
+		w.queues[t] = &tenantQueue{}
 	}
-	return w.lines[t]
+	return w.queues[t]
 }
 
-// list adds a line to the turns if it may start an attempt and is not there yet. w.mu
+// markRunnable adds a line to the turns if it may start an attempt and is not there yet. w.mu
 // is held.
-func (w *Worker) list(l *line) {
-	if !l.listed && w.ready(l) {
-		l.listed = true
-		w.turns = append(w.turns, l)
+func (w *Worker) markRunnable(tq *tenantQueue) {
+	if !tq.listed && w.ready(tq) {
+		tq.listed = true
+		w.runnable = append(w.runnable, tq)
 	}
 }
 
 // ready reports whether a line may start an attempt. Each consecutive failure lowers
 // the number of concurrent attempts by one, down to one.
-func (w *Worker) ready(l *line) bool {
-	return len(l.waiting) > 0 && l.inFlight < max(1, w.perTenant-l.events.failures)
+func (w *Worker) ready(tq *tenantQueue) bool {
+	return len(tq.waiting) > 0 && tq.inFlight < max(1, w.perTenant-tq.events.failures)
 }
 
 // dispatch starts attempts up to the limit. Tenants take turns. w.mu is held.
 func (w *Worker) dispatch() {
-	for w.node != nil && !w.stopped && !w.deferred && w.inFlight < w.maxInFlight && len(w.turns) > 0 {
-		l := w.turns[0]
-		w.turns = w.turns[1:]
-		if l.listed = false; !w.ready(l) {
+	for w.node != nil && !w.stopped && !w.deferred && w.inFlight < w.maxInFlight && len(w.runnable) > 0 {
+		tq := w.runnable[0]
+		w.runnable = w.runnable[1:]
+		if tq.listed = false; !w.ready(tq) {
 			continue // Since it was listed, the endpoint has failed or another attempt has started.
 		}
-		t := l.waiting[0]
-		l.waiting[0] = task{} // The array behind the slice stays alive; this releases the task.
-		l.waiting = l.waiting[1:]
-		l.inFlight++
+		t := tq.waiting[0]
+		tq.waiting[0] = task{} // The array behind the slice stays alive; this releases the task.
+		tq.waiting = tq.waiting[1:]
+		tq.inFlight++
 		w.inFlight++
 		w.metrics.waiting.Dec()
 		w.metrics.inFlight.Inc()
-		w.list(l)
-		w.crew.Go(func() { w.perform(l, t) }) // It ends within attemptTimeout.
+		w.markRunnable(tq)
+		w.group.Go(func() { w.perform(tq, t) }) // It ends within attemptTimeout.
 	}
 }
 
 // perform makes an attempt and reports the outcome.
-func (w *Worker) perform(l *line, t task) {
-	endpoint, err := w.reach(l, &l.events, t.event.Ref)
-	how := held
+func (w *Worker) perform(tq *tenantQueue, t task) {
+	endpoint, err := w.availableEndpoint(tq, &tq.events, t.event.Ref)
+	how := circuitOpen
 	if err == nil {
 		begun := time.Now()
-		how = unread // It stays so after a panic.
-		err = w.crew.Try(func() (err error) {
+		how = unreadable // It stays so after a panic.
+		err = w.group.Try(func() (err error) {
 			how, err = w.attempt(endpoint, t.event)
 			return err
 		})
 		w.metrics.took.Observe(time.Since(begun).Seconds())
 	}
-	w.ended(l, t.event.Ref, how, err)
+	w.finishAttempt(tq, t.event.Ref, how, err)
 	t.done(err)
 }
 
-// reach returns the endpoint of a line, or an error if no attempt for an entity is made there at
+// availableEndpoint returns the endpoint of a line, or an error if no attempt for an entity is made there at
 // the moment.
-func (w *Worker) reach(l *line, h *health, of entity.Ref) (*endpoint, error) {
+func (w *Worker) availableEndpoint(tq *tenantQueue, h *health, of entity.Ref) (*endpoint, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.now().Before(h.held) && (!h.answers || h.failed[of]) {
+	if w.now().Before(h.pausedUntil) && (!h.answers || h.failed[of]) {
 		return nil, h.last
 	}
-	return l.endpoint, nil
+	return tq.endpoint, nil
 }
 
-// ended records the outcome and starts the next attempts. To keep the log short, it
+// finishAttempt records the outcome and starts the next attempts. To keep the log short, it
 // logs only when an endpoint starts to fail and when it has recovered.
-func (w *Worker) ended(l *line, of entity.Ref, how outcome, err error) {
-	report := w.learn(l, &l.events, how, err)
+func (w *Worker) finishAttempt(tq *tenantQueue, of entity.Ref, how outcome, err error) {
+	report := w.updateHealth(tq, &tq.events, how, err)
 	w.mu.Lock()
-	l.events.note(of, err != nil && (how != held || l.events.failed[of]), w.maxWaiting)
+	tq.events.note(of, err != nil && (how != circuitOpen || tq.events.failed[of]), w.maxWaiting)
 	w.metrics.inFlight.Dec()
-	l.inFlight--
+	tq.inFlight--
 	w.inFlight--
-	w.list(l)
+	w.markRunnable(tq)
 	w.dispatch()
 	w.mu.Unlock()
 	report()
@@ -389,33 +389,33 @@ func (h *health) note(of entity.Ref, failed bool, most int) {
 	h.failed[of] = true
 }
 
-// learn updates the state of an endpoint after an outcome. It returns a function that logs the
+// updateHealth updates the state of an endpoint after an outcome. It returns a function that logs the
 // change, which is to be called without w.mu.
-func (w *Worker) learn(l *line, h *health, how outcome, err error) (report func()) {
+func (w *Worker) updateHealth(tq *tenantQueue, h *health, how outcome, err error) (report func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.count(l, how)
+	w.count(tq, how)
 	failures := h.failures
 	switch how {
 	case delivered:
-		h.failures, h.held = 0, time.Time{}
-	case vanished, unconfigured, unread, interrupted, held: // These say nothing about the endpoint.
+		h.failures, h.pausedUntil = 0, time.Time{}
+	case vanished, unconfigured, unreadable, interrupted, circuitOpen: // These say nothing about the endpoint.
 	default:
 		h.failures++
 		h.last = err
-		h.answers = h == &l.events && (how == redirected || how == refused || how == gone || how == broken)
+		h.answers = h == &tq.events && (how == redirected || how == refused || how == gone || how == serverError)
 		// A sender may be able to provoke an error, and must not switch off the checks with it.
-		down := h == &l.events || how == late || how == unreachable
-		if more := h.failures - breakAfter; more >= 0 && down {
-			h.held = w.now().Add(min(holdFirst<<min(more, 16), holdMost))
+		down := h == &tq.events || how == timedOut || how == unreachable
+		if more := h.failures - breakerThreshold; more >= 0 && down {
+			h.pausedUntil = w.now().Add(min(minBreakerPause<<min(more, 16), maxBreakerPause))
 		}
 	}
 	first, well := failures == 0 && h.failures == 1, failures > 0 && h.failures == 0
-	tenant, drops := l.tenant(), how == unconfigured && !l.dropping
-	l.dropping = l.dropping || drops
+	tenant, drops := tq.tenant(), how == unconfigured && !tq.dropping
+	tq.dropping = tq.dropping || drops
 	return func() {
 		switch {
-		case how == unread:
+		case how == unreadable:
 			w.config.Log.Error("an event for a webhook could not be read", "error", err)
 		case drops:
 			w.config.Log.Warn("events that waited for a webhook are dropped, because their tenant has none now")
@@ -428,15 +428,15 @@ func (w *Worker) learn(l *line, h *health, how outcome, err error) (report func(
 }
 
 // count increments the metric for an outcome.
-func (w *Worker) count(l *line, how outcome) {
-	w.metrics.attempts.WithLabelValues(l.tenant(), string(how)).Inc()
+func (w *Worker) count(tq *tenantQueue, how outcome) {
+	w.metrics.attempts.WithLabelValues(tq.tenant(), string(how)).Inc()
 }
 
 // tenant returns the name of the line's tenant, or an empty string if the tenant has no
 // webhook. w.mu is held.
-func (l *line) tenant() string {
-	if l.endpoint == nil {
+func (tq *tenantQueue) tenant() string {
+	if tq.endpoint == nil {
 		return ""
 	}
-	return l.endpoint.tenant
+	return tq.endpoint.tenant
 }

@@ -18,14 +18,14 @@ import (
 	"kith/internal/outbound"
 )
 
-// A gate is an endpoint that responds only when the test tells it to.
-type gate struct {
+// A blockingEndpoint is an endpoint that responds only when the test tells it to.
+type blockingEndpoint struct {
 	came   chan struct{} // one for each request
 	answer chan int      // the status of the next answer
 }
 
-func newGate(t testing.TB) (*gate, string) {
-	g := &gate{came: make(chan struct{}, 1000), answer: make(chan int)}
+func newBlockingEndpoint(t testing.TB) (*blockingEndpoint, string) {
+	g := &blockingEndpoint{came: make(chan struct{}, 1000), answer: make(chan int)}
 	s, _ := endpointOf(t, func(rw http.ResponseWriter, r *http.Request) {
 		g.came <- struct{}{}
 		select {
@@ -37,38 +37,38 @@ func newGate(t testing.TB) (*gate, string) {
 	return g, s.URL
 }
 
-// underWay returns the number of attempts in progress of a tenant.
-func (w *world) underWay(t entity.Tenant) int {
-	w.Worker.mu.Lock()
-	defer w.Worker.mu.Unlock()
-	return w.lines[t].inFlight
+// inFlight returns the number of attempts in progress of a tenant.
+func (fx *fixture) inFlight(t entity.Tenant) int {
+	fx.Worker.mu.Lock()
+	defer fx.Worker.mu.Unlock()
+	return fx.queues[t].inFlight
 }
 
 // One tenant's endpoint hangs, and thousands of its events wait. Other tenants' events are
 // still delivered.
 func TestAnEndpointThatHangsDelaysNoOtherTenant(t *testing.T) {
-	hangs, url := newGate(t)
+	hangs, url := newBlockingEndpoint(t)
 	good, _ := endpointOf(t, status(200))
-	w := newWorld(t, map[string]outbound.Webhook{"acme": local(url), "bolt": local(good.URL), "core": local(good.URL)})
+	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(url), "bolt": local(good.URL), "core": local(good.URL)})
 	for seq := range uint64(100) {
-		w.says(seq, "hello")
+		fx.says(seq, "hello")
 	}
 	var hung []<-chan error
 	for seq := range uint64(100) {
-		hung = append(hung, w.begin(1, seq))
+		hung = append(hung, fx.begin(1, seq))
 	}
-	w.serve()
+	fx.serve()
 	for range maxInFlightPerTenant {
 		wait(t, hangs.came)
 	}
 	for seq := range uint64(100) {
 		for _, tenant := range []entity.Tenant{2, 3} {
-			if err := w.perform(tenant, seq); err != nil {
+			if err := fx.perform(tenant, seq); err != nil {
 				t.Fatalf("tenant %d: %v", tenant, err)
 			}
 		}
 	}
-	if n := w.underWay(1); n != maxInFlightPerTenant || len(hangs.came) > 0 {
+	if n := fx.inFlight(1); n != maxInFlightPerTenant || len(hangs.came) > 0 {
 		t.Errorf("%d attempts of the tenant whose endpoint hangs are in progress, want %d", n, maxInFlightPerTenant)
 	}
 	go func() {
@@ -87,14 +87,14 @@ func TestAnEndpointThatHangsDelaysNoOtherTenant(t *testing.T) {
 // each has.
 func TestTenantsTakeTurns(t *testing.T) {
 	good, got := endpointOf(t, status(200))
-	w := newWorld(t, map[string]outbound.Webhook{"acme": local(good.URL), "bolt": local(good.URL)})
-	w.maxInFlight = 1
+	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(good.URL), "bolt": local(good.URL)})
+	fx.maxInFlight = 1
 	var hows []<-chan error
 	for _, tenant := range []entity.Tenant{1, 1, 1, 1, 1, 1, 2, 2} {
-		w.says(1, "hello")
-		hows = append(hows, w.begin(tenant, 1))
+		fx.says(1, "hello")
+		hows = append(hows, fx.begin(tenant, 1))
 	}
-	w.serve()
+	fx.serve()
 	var order []string
 	for range hows {
 		_, rest, _ := strings.Cut(wait(t, got).body, `"tenant":"`)
@@ -112,11 +112,11 @@ func TestTenantsTakeTurns(t *testing.T) {
 }
 
 func TestAFailingEndpointGetsOneAttemptAtATime(t *testing.T) {
-	g, url := newGate(t)
-	w := serving(t, map[string]outbound.Webhook{"acme": local(url)})
-	w.says(1, "hello")
+	g, url := newBlockingEndpoint(t)
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(url)})
+	fx.says(1, "hello")
 	for range maxInFlightPerTenant {
-		how := w.begin(1, 1)
+		how := fx.begin(1, 1)
 		wait(t, g.came)
 		g.answer <- 500
 		if wait(t, how) == nil {
@@ -125,10 +125,10 @@ func TestAFailingEndpointGetsOneAttemptAtATime(t *testing.T) {
 	}
 	var hows []<-chan error
 	for range 2 * maxInFlightPerTenant {
-		hows = append(hows, w.begin(1, 1))
+		hows = append(hows, fx.begin(1, 1))
 	}
 	wait(t, g.came)
-	if n := w.underWay(1); n != 1 {
+	if n := fx.inFlight(1); n != 1 {
 		t.Errorf("%d attempts are in progress after %d failures, want 1", n, maxInFlightPerTenant)
 	}
 	// The first success allows concurrent attempts again.
@@ -146,7 +146,7 @@ func TestAFailingEndpointGetsOneAttemptAtATime(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	log := w.log.String()
+	log := fx.log.String()
 	if fails, wells := strings.Count(log, "fails"), strings.Count(log, "works again"); fails != 1 || wells != 1 {
 		t.Errorf("the log says %d times that it fails and %d times that it works again, want once each:\n%s", fails, wells, log)
 	}
@@ -158,14 +158,14 @@ func TestAnEndpointThatIsDownGetsFewAttempts(t *testing.T) {
 	var code atomic.Int32
 	code.Store(http.StatusBadGateway)
 	s, got := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
-	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	now := time.Now()
-	w.now = func() time.Time { return now }
-	w.says(1, "hello")
+	fx.now = func() time.Time { return now }
+	fx.says(1, "hello")
 	requests := 0
 	perform := func(sent bool) error {
 		t.Helper()
-		err := w.perform(1, 1)
+		err := fx.perform(1, 1)
 		if sent {
 			requests++
 		}
@@ -174,11 +174,11 @@ func TestAnEndpointThatIsDownGetsFewAttempts(t *testing.T) {
 		}
 		return err
 	}
-	for range breakAfter {
+	for range breakerThreshold {
 		perform(true)
 	}
-	for hold := holdFirst; hold < 100*holdMost; hold *= 2 {
-		for _, after := range []time.Duration{0, min(hold, holdMost) - 1} {
+	for hold := minBreakerPause; hold < 100*maxBreakerPause; hold *= 2 {
+		for _, after := range []time.Duration{0, min(hold, maxBreakerPause) - 1} {
 			now = now.Add(after)
 			if err := perform(false); err == nil || !strings.Contains(err.Error(), "502") {
 				t.Fatalf("error = %v, want the last one", err)
@@ -187,14 +187,14 @@ func TestAnEndpointThatIsDownGetsFewAttempts(t *testing.T) {
 		now = now.Add(1)
 		perform(true)
 	}
-	now = now.Add(holdMost)
+	now = now.Add(maxBreakerPause)
 	code.Store(http.StatusOK)
 	for range 2 {
 		if err := perform(true); err != nil {
 			t.Errorf("error = %v; want none, because the endpoint works again", err)
 		}
 	}
-	if n := w.counted("acme", held); n == 0 {
+	if n := fx.counted("acme", circuitOpen); n == 0 {
 		t.Error("tasks that failed without an attempt are not counted")
 	}
 }
@@ -204,25 +204,25 @@ func TestEventsThatAnEndpointRefusesHoldBackNoOtherConversation(t *testing.T) {
 	var code atomic.Int32
 	code.Store(http.StatusForbidden)
 	s, got := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
-	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	now := time.Now()
-	w.now = func() time.Time { return now }
-	w.says(1, "hello")
+	fx.now = func() time.Time { return now }
+	fx.says(1, "hello")
 	perform := func(id uint64) error {
 		how := make(chan error, 1)
-		w.Handle(entity.JournalEntry{Ref: entity.Conversation(1, id), Seq: 1}, func(err error) { how <- err })
+		fx.Handle(entity.JournalEntry{Ref: entity.Conversation(1, id), Seq: 1}, func(err error) { how <- err })
 		return wait(t, how)
 	}
-	for i := range uint64(2 * breakAfter) {
-		if perform(1+i%breakAfter) == nil {
+	for i := range uint64(2 * breakerThreshold) {
+		if perform(1+i%breakerThreshold) == nil {
 			t.Fatal("a refused event counts as delivered")
 		}
 	}
-	if len(got) != breakAfter {
-		t.Errorf("%d requests, want %d: the second attempts wait", len(got), breakAfter)
+	if len(got) != breakerThreshold {
+		t.Errorf("%d requests, want %d: the second attempts wait", len(got), breakerThreshold)
 	}
 	code.Store(http.StatusOK)
-	if err := perform(breakAfter + 1); err != nil {
+	if err := perform(breakerThreshold + 1); err != nil {
 		t.Errorf("the event of another conversation: %v", err)
 	}
 }
@@ -232,19 +232,19 @@ func TestEventsThatAnEndpointRefusesHoldBackNoOtherConversation(t *testing.T) {
 func TestAChangedWebhookIsUsedAtOnce(t *testing.T) {
 	dead, _ := endpointOf(t, status(500))
 	alive, got := endpointOf(t, status(204))
-	w := serving(t, map[string]outbound.Webhook{"acme": local(dead.URL)})
-	w.says(7, "hello")
-	for range breakAfter + 1 {
-		if err := w.perform(1, 7); err == nil {
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(dead.URL)})
+	fx.says(7, "hello")
+	for range breakerThreshold + 1 {
+		if err := fx.perform(1, 7); err == nil {
 			t.Fatal("an endpoint that is down has accepted the event")
 		}
 	}
 	other, tried := endpointOf(t, status(500))
-	if changed, err := w.Change("acme", local(other.URL)); !changed || err != nil {
+	if changed, err := fx.Change("acme", local(other.URL)); !changed || err != nil {
 		t.Errorf("Change = %v, %v", changed, err)
 	}
-	for range 2 { // Fewer failures than breakAfter.
-		if err := w.perform(1, 7); err == nil {
+	for range 2 { // Fewer failures than breakerThreshold.
+		if err := fx.perform(1, 7); err == nil {
 			t.Fatal("an endpoint that fails has accepted the event")
 		}
 	}
@@ -254,16 +254,16 @@ func TestAChangedWebhookIsUsedAtOnce(t *testing.T) {
 	hook := local(alive.URL)
 	hook.Secret = secret(secondKey)
 	for _, want := range []bool{true, false} {
-		if changed, err := w.Change("acme", hook); changed != want || err != nil {
+		if changed, err := fx.Change("acme", hook); changed != want || err != nil {
 			t.Errorf("Change = %v, %v, want %v", changed, err, want)
 		}
 	}
 	bad := hook
 	bad.URL = "ftp://hooks.example.com"
-	if _, err := w.Change("acme", bad); err == nil {
+	if _, err := fx.Change("acme", bad); err == nil {
 		t.Error("an invalid webhook was accepted")
 	}
-	if err := w.perform(1, 7); err != nil {
+	if err := fx.perform(1, 7); err != nil {
 		t.Fatal(err)
 	}
 	d := wait(t, got)
@@ -277,15 +277,15 @@ func TestAChangedWebhookIsUsedAtOnce(t *testing.T) {
 }
 
 func TestTasksAboveTheLimitAreRefused(t *testing.T) {
-	g, url := newGate(t)
-	w := newWorld(t, map[string]outbound.Webhook{"acme": local(url)})
-	w.maxWaiting = 2
-	w.says(1, "hello")
-	first, second := w.begin(1, 1), w.begin(1, 1)
-	if err := wait(t, w.begin(1, 1)); !errors.Is(err, errCrowded) {
-		t.Errorf("error = %v, want %v", err, errCrowded)
+	g, url := newBlockingEndpoint(t)
+	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(url)})
+	fx.maxWaiting = 2
+	fx.says(1, "hello")
+	first, second := fx.begin(1, 1), fx.begin(1, 1)
+	if err := wait(t, fx.begin(1, 1)); !errors.Is(err, errQueueFull) {
+		t.Errorf("error = %v, want %v", err, errQueueFull)
 	}
-	w.serve()
+	fx.serve()
 	g.answer <- 200
 	g.answer <- 200
 	for _, how := range []<-chan error{first, second} {
@@ -298,12 +298,12 @@ func TestTasksAboveTheLimitAreRefused(t *testing.T) {
 func TestStopReportsTheOutcomeOfEveryTask(t *testing.T) {
 	before := goleak.IgnoreCurrent()
 	t.Cleanup(func() { goleak.VerifyNone(t, before) }) // After the endpoint was closed.
-	g, url := newGate(t)
-	w := serving(t, map[string]outbound.Webhook{"acme": local(url)})
-	w.says(1, "hello")
+	g, url := newBlockingEndpoint(t)
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(url)})
+	fx.says(1, "hello")
 	var hows []<-chan error
 	for range 3 * maxInFlightPerTenant {
-		hows = append(hows, w.begin(1, 1))
+		hows = append(hows, fx.begin(1, 1))
 	}
 	for range maxInFlightPerTenant {
 		wait(t, g.came)
@@ -312,7 +312,7 @@ func TestStopReportsTheOutcomeOfEveryTask(t *testing.T) {
 	wait(t, g.came)
 	over, cancel := context.WithCancel(context.Background())
 	cancel()
-	w.Stop(over)
+	fx.Stop(over)
 	done := 0
 	for i, how := range hows {
 		select {
@@ -330,20 +330,20 @@ func TestStopReportsTheOutcomeOfEveryTask(t *testing.T) {
 	if done != 1 {
 		t.Errorf("%d were delivered, want 1", done)
 	}
-	if err := wait(t, w.begin(1, 1)); !errors.Is(err, errStopping) {
+	if err := wait(t, fx.begin(1, 1)); !errors.Is(err, errStopping) {
 		t.Errorf("after the stop: error = %v, want %v", err, errStopping)
 	}
 }
 
 func TestStopLetsAttemptsInProgressFinish(t *testing.T) {
-	g, url := newGate(t)
-	w := serving(t, map[string]outbound.Webhook{"acme": local(url)})
-	w.says(1, "hello")
-	how := w.begin(1, 1)
+	g, url := newBlockingEndpoint(t)
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(url)})
+	fx.says(1, "hello")
+	how := fx.begin(1, 1)
 	wait(t, g.came)
 	stopped := make(chan struct{})
 	go func() {
-		w.Stop(context.Background())
+		fx.Stop(context.Background())
 		close(stopped)
 	}()
 	g.answer <- 204
@@ -363,36 +363,36 @@ func TestStopClosesAllConnections(t *testing.T) {
 	}
 	s.Start()
 	t.Cleanup(s.Close)
-	w := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
-	w.says(1, "hello")
+	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
+	fx.says(1, "hello")
 	for range 2 { // Both on one connection.
-		if err := w.perform(1, 1); err != nil {
+		if err := fx.perform(1, 1); err != nil {
 			t.Error(err)
 		}
 	}
-	w.Stop(context.Background())
+	fx.Stop(context.Background())
 	wait(t, closed)
 }
 
 func TestEventsThatAreDroppedWithTheirWebhookAreLoggedOnce(t *testing.T) {
-	w := serving(t, nil)
+	fx := serving(t, nil)
 	for seq := range uint64(3) {
-		wait(t, w.begin(1, seq))
+		wait(t, fx.begin(1, seq))
 	}
-	if log := w.log.String(); strings.Count(log, "dropped") != 1 {
+	if log := fx.log.String(); strings.Count(log, "dropped") != 1 {
 		t.Errorf("the log is %q, want one warning", log)
 	}
 }
 
 func TestASignatureHasTheTimeOfTheServer(t *testing.T) {
 	server, got := endpointOf(t, status(204))
-	w := serving(t, nil)
-	w.config.SignedAt = func() time.Time { return time.Unix(17, 0) }
-	if _, err := w.Change("acme", local(server.URL)); err != nil {
+	fx := serving(t, nil)
+	fx.config.SignedAt = func() time.Time { return time.Unix(17, 0) }
+	if _, err := fx.Change("acme", local(server.URL)); err != nil {
 		t.Fatal(err)
 	}
-	w.says(1, "hello")
-	wait(t, w.begin(1, 1))
+	fx.says(1, "hello")
+	wait(t, fx.begin(1, 1))
 	if at := wait(t, got).header.Get("webhook-timestamp"); at != "17" {
 		t.Errorf("the time is %s, want 17", at)
 	}

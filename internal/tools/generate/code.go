@@ -23,7 +23,7 @@ var (
 
 	// The methods with the option gateway have no Feature. This function has a branch for each.
 	deskDir    = "internal/service/signin"
-	deskAnswer = "(*" + module + "/" + deskDir + ".Desk).Answer"
+	deskAnswer = "(*" + module + "/" + deskDir + ".Service).Answer"
 
 	// definitions is the key in code.parts of what features pass to entity.Define.
 	definitions = "definitions"

@@ -64,7 +64,7 @@ type Round struct {
 func (c *Crowd) Serve(backend session.Backend) {
 	c.seal, c.wake = oracle.NewSeal(), make(chan struct{}, 1)
 	c.Hub.Serve(backend, c)
-	c.Hub.FlushBy(c)
+	c.Hub.SetFlusher(c)
 }
 
 // Verify implements session.Verifier. It accepts a user's id as their token.
