@@ -39,28 +39,29 @@ var imports = map[string]string{
 	"actors/mutant":                "",
 	"actors/mutant/mutanttest":     "actors/mutant",                      // Only for tests: no package may import it.
 	"actors/featuretest":           "actors/entity actors/pb actors/sim", // Only for tests: no package may import it.
-	"actors/entity":                "actors/pb actors/mutant",
+	"actors/policy":                "actors/pb",
+	"actors/entity":                "actors/pb actors/policy actors/mutant",
 	"actors/entity/entitytest":     "actors/entity actors/pb", // Only for tests: no package may import it.
-	"actors/conversation":          "actors/entity actors/pb actors/mutant",
-	"actors/user":                  "actors/entity actors/pb actors/mutant",
+	"actors/conversation":          "actors/entity actors/pb actors/policy actors/mutant",
+	"actors/user":                  "actors/entity actors/pb actors/policy actors/mutant",
 	"actors/text":                  "actors/entity",
 	"actors/feature":               "actors/feature/ actors/entity",
-	"actors/feature/":              "actors/conversation actors/user actors/text actors/entity actors/pb geo actors/mutant", // no other feature
-	"actors/host":                  "actors/entity actors/pb actors/mutant",
+	"actors/feature/":              "actors/conversation actors/user actors/text actors/entity actors/pb actors/policy geo actors/mutant", // no other feature
+	"actors/host":                  "actors/entity actors/pb actors/policy actors/mutant",
 	"actors/cluster":               "actors/entity actors/pb actors/host actors/cluster/raft storage storage/objects storage/keyfile",
 	"actors/cluster/raft":          "actors/entity storage actors/mutant",
 	"actors/cluster/raft/rafttest": "actors/cluster/raft storage actors/mutant", // Only for tests: no package may import it.
-	"actors/sim":                   "actors/entity actors/host actors/pb storage internal/export actors/mutant",
+	"actors/sim":                   "actors/entity actors/host actors/pb actors/policy storage internal/export actors/mutant",
 	"storage":                      "actors/entity",
 	"storage/objects":              "",
 	"storage/objects/objectstest":  "storage/objects", // Only for tests: no package may import it.
 	"internal/media":               "",
 	"gateway/wire":                 "actors/entity actors/pb",
-	"gateway/auth":                 "actors/entity actors/pb storage/keyfile",
-	"gateway/ratelimit":            "actors/entity",
-	"gateway/session":              "actors/entity actors/pb gateway/wire gateway/auth gateway/ratelimit",
+	"gateway/auth":                 "actors/entity actors/pb actors/policy storage/keyfile",
+	"gateway/ratelimit":            "actors/entity actors/policy",
+	"gateway/session":              "actors/entity actors/pb actors/policy gateway/wire gateway/auth gateway/ratelimit",
 	"gateway/socket":               "actors/entity actors/pb gateway/wire gateway/ratelimit gateway/session gateway/socket/tlsloop",
-	"gateway/httpapi":              "actors/entity actors/pb actors/invoke gateway/wire gateway/auth gateway/ratelimit internal/service/files internal/service/publicpages internal/legal/processors actors/conversation",
+	"gateway/httpapi":              "actors/entity actors/pb actors/policy actors/invoke gateway/wire gateway/auth gateway/ratelimit internal/service/files internal/service/publicpages internal/legal/processors actors/conversation",
 	"internal/service/publicpages": "actors/entity actors/pb actors/conversation geo internal/legal",
 	"internal/service/files":       "actors/entity actors/pb storage/keyfile gateway/ratelimit internal/media internal/outbound internal/legal/processors storage/objects internal/workgroup",
 	"internal/workgroup":           "",
@@ -71,13 +72,13 @@ var imports = map[string]string{
 	"internal/llm/fake":            "actors/entity internal/llm",
 	"internal/service/aiapi":       "actors/entity actors/pb internal/service/assistants gateway/httpapi internal/llm internal/legal/processors internal/llm/moderation",
 	"internal/service/assistants":  "actors/entity actors/pb actors/conversation actors/invoke internal/llm internal/legal/processors internal/llm/moderation internal/workgroup",
-	"internal/service/push":        "actors/entity actors/pb actors/user actors/invoke storage/keyfile gateway/ratelimit internal/outbound internal/legal/processors internal/legal internal/workgroup",
+	"internal/service/push":        "actors/entity actors/pb actors/policy actors/user actors/invoke storage/keyfile gateway/ratelimit internal/outbound internal/legal/processors internal/legal internal/workgroup",
 	"internal/llm/moderation":      "actors/text internal/llm internal/outbound internal/legal/processors",
-	"internal/service/signin":      "actors/entity actors/pb actors/user actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/legal/processors",
+	"internal/service/signin":      "actors/entity actors/pb actors/policy actors/user actors/invoke gateway/auth gateway/ratelimit gateway/httpapi internal/outbound internal/legal/processors",
 	"internal/legal/processors":    "actors/pb gateway/ratelimit internal/legal",
 	"internal/service/translate":   "actors/entity actors/pb actors/conversation actors/invoke internal/service/files gateway/httpapi internal/media internal/llm internal/legal/processors internal/llm/moderation",
 	"internal/monitor":             "actors/entity storage/keyfile",
-	"internal/service/console":     "actors/entity actors/pb actors/user actors/conversation actors/cluster storage internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin internal/service/files gateway/wire",
+	"internal/service/console":     "actors/entity actors/pb actors/policy actors/user actors/conversation actors/cluster storage internal/legal gateway/httpapi internal/monitor internal/service/webhooks internal/service/signin internal/service/files gateway/wire",
 	"gateway/client":               "actors/entity actors/pb gateway/wire",
 	"gateway/client/phone":         "geo",
 	"gateway/certs":                "storage/keyfile",
@@ -85,8 +86,8 @@ var imports = map[string]string{
 	"gateway/socket/tlsloop":       "",
 	"geo":                          "",
 	"web":                          "",
-	"docs":                         "actors/entity actors/pb web",
-	"internal/legal":               "actors/entity actors/pb",
+	"docs":                         "actors/entity actors/pb actors/policy web",
+	"internal/legal":               "actors/entity actors/pb actors/policy",
 	"internal/export":              "actors/conversation actors/user actors/entity actors/pb gateway/wire internal/legal",
 	".":                            "actors/entity internal/cli", // The package that the main of a server calls.
 	"cmd":                          anything,
@@ -97,11 +98,11 @@ var imports = map[string]string{
 	"internal/demo":                anything,
 	"bench":                        anything,
 	"loadtest":                     anything,
-	"docs/example":                 ". actors/conversation actors/user actors/entity actors/pb docs/example",
+	"docs/example":                 ". actors/conversation actors/user actors/entity actors/pb actors/policy docs/example",
 }
 
 // pure lists the layers whose results depend only on rows and calls.
-var pure = []string{"geo", "actors/entity", "actors/conversation", "actors/user", "actors/text", "actors/feature", "actors/feature/", "docs/example"}
+var pure = []string{"geo", "actors/policy", "actors/entity", "actors/conversation", "actors/user", "actors/text", "actors/feature", "actors/feature/", "docs/example"}
 
 // impure lists what pure code must not import, including subpackages: the network, the disk,
 // random numbers, and logs.
@@ -117,7 +118,7 @@ var stateless = []string{"actors/conversation", "actors/user", "actors/text", "a
 
 // constants lists the functions and types that may create a variable of a stateless layer.
 // Their values never change.
-var constants = []string{"entity.TableBy", "entity.OneRow", "entity.NewDerived", "entity.NewInt", "entity.NewDuration", "entity.NewBool", "entity.NewPurpose", "entity.Feature", "entity.KindRules", "[]entity.Feature", "errors.New"}
+var constants = []string{"entity.TableBy", "entity.OneRow", "entity.NewDerived", "policy.NewInt", "policy.NewDuration", "policy.NewBool", "policy.NewPurpose", "entity.Feature", "entity.KindRules", "[]entity.Feature", "errors.New"}
 
 // source is one Go file by its path from the repository's root.
 type source struct {

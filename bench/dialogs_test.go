@@ -12,6 +12,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/ratelimit"
 )
 
@@ -62,7 +63,7 @@ func (m *dialogUser) start(followers map[string]host.Consumer) {
 	var err error
 	m.host, err = host.Start(host.Config{
 		Registry: m.reg, Storage: m.store, Log: slog.New(slog.DiscardHandler), Consumers: followers,
-		Tenants: map[string]*entity.Policy{tenant: benchPolicy(m.b)}, Fatal: func(err error) { panic(err) }, Resolver: recorder{},
+		Tenants: map[string]*policy.Policy{tenant: benchPolicy(m.b)}, Fatal: func(err error) { panic(err) }, Resolver: recorder{},
 	})
 	if err != nil {
 		m.b.Fatal(err)
@@ -171,15 +172,15 @@ func TestStartingAnAppUsesLittleOfTheRequestLimit(t *testing.T) {
 	for _, id := range m.ids[dialogsOfOne/5:] { // In the others the user has many unread messages.
 		m.call("Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: id, RequestId: "read", Seq: 1 << 40})
 	}
-	policy, _ := entity.Profile("kaliu")
+	pol, _ := policy.Profile("kaliu")
 	requests, user, now := ratelimit.NewRequests(), ratelimit.User{Tenant: 1, Number: 1}, time.Now()
 	at := func() time.Time { return now }
 	m.paid = func(r entity.Result) {
-		if wait := requests.Take(user, &policy, now); wait > 0 {
+		if wait := requests.Take(user, &pol, now); wait > 0 {
 			t.Fatalf("the app has to wait for %v", wait)
 		}
 		r.Took = 0 // It depends on the machine, and on the race detector.
-		requests.Charge(user, &policy, r, at)
+		requests.Charge(user, &pol, r, at)
 	}
 	m.sync("")
 	m.list()
@@ -187,10 +188,10 @@ func TestStartingAnAppUsesLittleOfTheRequestLimit(t *testing.T) {
 		m.call("Messages.History", &pb.HistoryRequest{ConversationId: id})
 	}
 	left := 0
-	for requests.Take(user, &policy, now) == 0 {
+	for requests.Take(user, &pol, now) == 0 {
 		left++
 	}
-	if left < ratelimit.RequestBurst.Of(&policy)/2 {
-		t.Errorf("%d requests are left of %d, want half of them", left, ratelimit.RequestBurst.Of(&policy))
+	if left < ratelimit.RequestBurst.Of(&pol)/2 {
+		t.Errorf("%d requests are left of %d, want half of them", left, ratelimit.RequestBurst.Of(&pol))
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/session"
 	"kith/gateway/wire"
 	"kith/storage"
@@ -84,7 +85,7 @@ func (w *loginServer) start() {
 	}
 	w.host, err = host.Start(host.Config{
 		Registry: r, Storage: w.store, Listener: w.hub, Log: slog.New(slog.DiscardHandler),
-		Tenants: map[string]*entity.Policy{tenant: benchPolicy(w.b)}, Fatal: func(err error) { panic(err) },
+		Tenants: map[string]*policy.Policy{tenant: benchPolicy(w.b)}, Fatal: func(err error) { panic(err) },
 	})
 	if err != nil {
 		w.b.Fatal(err)

@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // everywhere stands for the gateway: everybody is in every room.
@@ -24,7 +25,7 @@ func BenchmarkRoom(b *testing.B) {
 	w.host.Rooms = everywhere{}
 	number, _ := w.host.Tenant(tenant)
 	for _, key := range []string{"room_messages_per_second", "speaker_messages_per_minute"} {
-		entity.PolicyKeyOf(key).Set(w.host.Policy(number), 1_000_000_000) // More than a configuration may say.
+		policy.KeyOf(key).Set(w.host.Policy(number), 1_000_000_000) // More than a configuration may say.
 	}
 	me, _, _ := verifier(number).Verify("me")
 	group := w.call(me, "Groups.Create", &pb.CreateGroupRequest{RequestId: "group", Name: "team"}).(*pb.CreateGroupResponse).ConversationId

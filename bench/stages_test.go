@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
 	"kith/actors/host"
+	"kith/actors/policy"
 	"kith/gateway/session"
 	"kith/gateway/wire"
 	"kith/loadtest/talk"
@@ -120,7 +120,7 @@ func newStagedServer(b *testing.B, d wire.Dialect) *stagedServer {
 	hub.SetFlusher(y)
 	y.core, err = host.NewCore(host.Config{
 		Registry: r, Storage: openStore(b), Clock: y, Scheduler: y, Listener: hub, Log: slog.New(slog.DiscardHandler),
-		Tenants: map[string]*entity.Policy{tenant: benchPolicy(b)}, Fatal: func(err error) { panic(err) },
+		Tenants: map[string]*policy.Policy{tenant: benchPolicy(b)}, Fatal: func(err error) { panic(err) },
 	})
 	if err != nil {
 		b.Fatal(err)

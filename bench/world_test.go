@@ -15,6 +15,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/host"
+	"kith/actors/policy"
 	"kith/gateway/auth"
 	"kith/gateway/session"
 	"kith/gateway/wire"
@@ -83,7 +84,7 @@ func openStore(b testing.TB) *storage.DB {
 // direction, so that the benchmark measures the steady state. followers may be nil.
 func newWorld(b testing.TB, d wire.Dialect, loops int, followers map[string]host.Consumer) *world {
 	w := &world{b: b, dialect: d, store: &counting{DB: openStore(b)}}
-	r, policy := registry(b), benchPolicy(b)
+	r, pol := registry(b), benchPolicy(b)
 	hub, err := session.NewHub(session.Config{Registry: r, Version: "bench"})
 	if err != nil {
 		b.Fatal(err)
@@ -92,7 +93,7 @@ func newWorld(b testing.TB, d wire.Dialect, loops int, followers map[string]host
 	hub.SetFlusher(w)
 	w.host, err = host.Start(host.Config{
 		Registry: r, Storage: w.store, Listener: hub, Log: slog.New(slog.DiscardHandler),
-		Tenants: map[string]*entity.Policy{tenant: policy}, Fatal: func(err error) { panic(err) },
+		Tenants: map[string]*policy.Policy{tenant: pol}, Fatal: func(err error) { panic(err) },
 		Consumers: followers,
 	})
 	if err != nil {
@@ -105,12 +106,12 @@ func newWorld(b testing.TB, d wire.Dialect, loops int, followers map[string]host
 	return w
 }
 
-func benchPolicy(b testing.TB) *entity.Policy {
-	policy, ok := entity.Profile("bench")
+func benchPolicy(b testing.TB) *policy.Policy {
+	pol, ok := policy.Profile("bench")
 	if !ok {
 		b.Fatal("there is no profile to measure with")
 	}
-	return &policy
+	return &pol
 }
 
 // connect opens the sessions and waits until every pair has exchanged messages.

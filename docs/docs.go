@@ -18,6 +18,7 @@ import (
 	"sync"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 	"kith/web"
 )
 
@@ -33,7 +34,7 @@ var embedded embed.FS
 // A Server is what the documentation describes.
 type Server struct {
 	Registry    *entity.Registry
-	Policies    []*entity.Policy // of all tenants
+	Policies    []*policy.Policy // of all tenants
 	Development bool             // its data is not real, so commands can be tried without a warning
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/feature"
+	"kith/actors/policy"
 	"kith/docs/example/todos"
 	"kith/gateway/wire"
 )
@@ -18,7 +19,7 @@ import (
 func example(profiles ...string) Server {
 	s := Server{Registry: must(entity.New(append(slices.Clone(feature.All), todos.Feature)...))}
 	for _, name := range profiles {
-		p, _ := entity.Profile(name)
+		p, _ := policy.Profile(name)
 		s.Policies = append(s.Policies, &p)
 	}
 	return s

@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
+	"kith/actors/policy"
 )
 
 // public reports whether everybody may know the value of a key: sizes and times that a client has to
 // respect. All others are left out, so that the pages do not tell how fast to guess codes and phone
 // numbers, which age to claim, or what the server does silently.
-func public(k *entity.PolicyKey) bool {
+func public(k *policy.Key) bool {
 	if k == nil || k.ServerSet || path.Base(k.Owner) == "signin" || strings.HasSuffix(k.Name, "_lookups") {
 		return false
 	}
@@ -26,7 +26,7 @@ func public(k *entity.PolicyKey) bool {
 }
 
 // value returns the value of a key, or nil if it is not public or differs between tenants.
-func (s *site) value(k *entity.PolicyKey) (value any) {
+func (s *site) value(k *policy.Key) (value any) {
 	for _, p := range s.Policies {
 		if !public(k) || value != nil && value != k.Value(p) {
 			return nil
@@ -38,7 +38,7 @@ func (s *site) value(k *entity.PolicyKey) (value any) {
 
 func (s *site) limitsPage() string {
 	var all []string
-	for _, k := range entity.PolicyKeys() {
+	for _, k := range policy.Keys() {
 		all = append(all, k.Name)
 	}
 	return "# Limits\n\nThese are the values with which this server runs. Limits on signing in and on looking for people are not shown. " +
@@ -49,7 +49,7 @@ func (s *site) limitsPage() string {
 func (s *site) limitsTable(keys []string) string {
 	var b text
 	for _, name := range keys {
-		if k := entity.PolicyKeyOf(name); public(k) {
+		if k := policy.KeyOf(name); public(k) {
 			b.line("| `%s` | **%s** | %s |", name, spell(s.value(k), k.Unit), cell(withoutSubject(firstSentence(k.About))))
 		}
 	}
@@ -69,7 +69,7 @@ func spell(value any, unit string) string {
 		return "0"
 	case !isSpan:
 		return strings.TrimSpace(fmt.Sprint(value, " ", unit))
-	case d == entity.Unlimited:
+	case d == policy.Unlimited:
 		return "unlimited"
 	case d%day == 0:
 		return fmt.Sprintf("%d d", d/day)
@@ -87,7 +87,7 @@ func (s *site) refusals(m *method) map[string][]string {
 	for _, refusal := range m.Refusals {
 		code, sentence, _ := strings.Cut(refusal, ": ")
 		for _, name := range m.Limits {
-			value := s.value(entity.PolicyKeyOf(name))
+			value := s.value(policy.KeyOf(name))
 			if value == nil || value == 0 { // 0 often means that there is no limit.
 				value = "…"
 			}

@@ -10,12 +10,13 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // The admin log is the only place where the words of an edited or revoked message can outlive it. So it keeps them only
 // where members are told so, and never those that would have to go for another reason before the entry does.
 
-var keepsOriginals = entity.NewBool("admin_log_originals", false, entity.Setting[bool]{
+var keepsOriginals = policy.NewBool("admin_log_originals", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"chatters": true, "kaliu": true},
 	About: "lets the moderators of large groups, channels and tribes read for 48 hours what a message said before it was edited or revoked. " +
 		"false: its words are gone at once. chatters, kaliu: their rules say so."})
@@ -94,7 +95,7 @@ func mayKeepOriginal(tx *entity.Tx, message *entity.Event, sent *pb.MessageSent)
 	switch {
 	case OriginalsRetention(tx) == 0, sent.AutoDeleteSeconds != 0, sent.Forwarded != nil, sent.Content.GetImage().GetOnce(), IsRestrictedPost(tx, message.Seq):
 		return false
-	case life != entity.Unlimited && tx.Now().Sub(tx.EventTime(message))+adminLogTTL+purgeSlack > life:
+	case life != policy.Unlimited && tx.Now().Sub(tx.EventTime(message))+adminLogTTL+purgeSlack > life:
 		return false
 	}
 	return message.By != "" || sent.System || HidesMembers(tx) && !Of(tx).Signatures // Or else its author was erased.

@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // mention is the type of a text entity that mentions a user.
@@ -137,7 +138,7 @@ func ValidateDraft(v entity.Viewer, text string, entities []*pb.TextEntity) erro
 
 // validateSize also bounds the size as JSON, because a dialog with its last messages has to fit into a
 // frame. Otherwise one message would stop the sync of everybody who receives it.
-func validateSize(p *entity.Policy, noun string, m entity.Message) error {
+func validateSize(p *policy.Policy, noun string, m entity.Message) error {
 	size, most := m.SizeVT(), maxContentBytes.Of(p)
 	switch escaped := most + most/2; {
 	case size > most:
@@ -148,7 +149,7 @@ func validateSize(p *entity.Policy, noun string, m entity.Message) error {
 	return nil
 }
 
-func validateLength(p *entity.Policy, noun, text string, units int) error {
+func validateLength(p *policy.Policy, noun, text string, units int) error {
 	if most := maxTextBytes.Of(p); most > 0 && len(text) > most {
 		return entity.Errorf(entity.TooLarge, "a %s has at most %d bytes, this one has %d", noun, most, len(text))
 	}
@@ -217,7 +218,7 @@ func UTF16Units(s string) (n int) {
 	return n
 }
 
-func validateCaption(p *entity.Policy, s string) error {
+func validateCaption(p *policy.Policy, s string) error {
 	if n := UTF16Units(s); n > maxCaptionUTF16.Of(p) {
 		return entity.Errorf(entity.TooLarge, "a caption has at most %d UTF-16 units, this one has %d", maxCaptionUTF16.Of(p), n)
 	}

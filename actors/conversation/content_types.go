@@ -5,6 +5,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Content declares a type of content that belongs to a feature: Custom messages and text entities
@@ -14,8 +15,8 @@ func Content(name string, rules ContentRules) entity.Part { return entity.Define
 // ContentRules check what clients send of a type of content. Without a function, only the
 // feature sends it: see ValidateContent. The functions must be pure.
 type ContentRules struct {
-	Custom func(p *entity.Policy, data string) error      // checks the data of a Custom message
-	Mark   func(p *entity.Policy, e *pb.TextEntity) error // checks a text entity
+	Custom func(p *policy.Policy, data string) error      // checks the data of a Custom message
+	Mark   func(p *policy.Policy, e *pb.TextEntity) error // checks a text entity
 }
 
 func validateCustom(v entity.Viewer, c *pb.Custom, own []string) error {

@@ -3,10 +3,11 @@ package conversation
 import (
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // EraseMessages says whether the messages of an erased person go with them.
-var EraseMessages = entity.NewBool("account_delete_messages", true, entity.Setting[bool]{
+var EraseMessages = policy.NewBool("account_delete_messages", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"kaliu": false},
 	About:    "deletes all messages of somebody who deletes their account, also for others. false: the messages stay, without a name. kaliu: its rules leave them to the group."})
 

@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Expire deletes the messages in a range of the log, emits MessagesExpired, and reports
@@ -162,7 +163,7 @@ func EditContent(tx *entity.Tx, message *entity.Event, content *pb.Content) uint
 // which it deletes itself, or 0.
 func ExpiresBefore(v entity.Viewer, at int64, sent time.Time, seconds uint32) time.Duration {
 	for _, life := range []time.Duration{time.Duration(seconds) * time.Second, entity.MessageTTL.Of(v)} {
-		if life != 0 && life != entity.Unlimited && at > sent.Add(life).UnixMilli() {
+		if life != 0 && life != policy.Unlimited && at > sent.Add(life).UnixMilli() {
 			return life
 		}
 	}

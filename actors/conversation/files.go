@@ -9,10 +9,11 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // FileTTL is counted from the beginning of the upload.
-var FileTTL = entity.NewDuration("file_life", entity.Unlimited, entity.Setting[time.Duration]{Min: 24 * time.Hour, Max: entity.Unlimited,
+var FileTTL = policy.NewDuration("file_life", policy.Unlimited, policy.Setting[time.Duration]{Min: 24 * time.Hour, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"easemob": 7 * 24 * time.Hour},
 	About:    "is how long a file is kept at most, although messages carry it. Pictures of profiles and covers of tribes stay. easemob: 7 d, as in Easemob."})
 
@@ -222,7 +223,7 @@ func SanitizeFileName(name string) string {
 	return cmp.Or(strings.Trim(name, ". "), "file")
 }
 
-func validateImage(p *entity.Policy, image *pb.Image) error {
+func validateImage(p *policy.Policy, image *pb.Image) error {
 	if image.GetOnce() && !IsFile(image.Media.GetRef()) {
 		return entity.Errorf(entity.Invalid, "only a picture that was uploaded to this server can open once")
 	}
@@ -237,7 +238,7 @@ func validatePart(image *pb.Image) error {
 	return validateMedia(image.Media)
 }
 
-func validateVideo(p *entity.Policy, video *pb.Video) error {
+func validateVideo(p *policy.Policy, video *pb.Video) error {
 	if video.GetPoster() != nil {
 		if err := validatePart(video.Poster); err != nil {
 			return err
@@ -253,14 +254,14 @@ func validateVoice(voice *pb.Voice) error {
 	return validateMedia(voice.GetMedia())
 }
 
-func validateAlbum(p *entity.Policy, album *pb.Album) error {
+func validateAlbum(p *policy.Policy, album *pb.Album) error {
 	if n := len(album.GetItems()); n < 2 || n > maxAlbum {
 		return entity.Errorf(entity.Invalid, "an album has 2 to %d pictures or films", maxAlbum)
 	}
 	return firstError(validateItems(p, album.Items), validateCaption(p, album.Caption))
 }
 
-func validateItems(p *entity.Policy, items []*pb.Album_Item) error {
+func validateItems(p *policy.Policy, items []*pb.Album_Item) error {
 	for _, item := range items {
 		err := validateVideo(p, item.GetVideo())
 		if image := item.GetImage(); image != nil {

@@ -3,11 +3,12 @@ package conversation
 import (
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // People who are not signed in read through the same Reader as everybody else. It shows them less: only what is on the web.
 
-var publicPages = entity.NewBool("public_pages", true, entity.Setting[bool]{
+var publicPages = policy.NewBool("public_pages", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},
 	About: "gives each public tribe a page at /t/<id> that anybody can read without an account, and search engines, too. It has only " +
 		"posts that were made public while this was true. easemob: its clients would not tell the authors."})

@@ -5,6 +5,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A room has no members and no log. So everything that needs a member refuses there, and stores nothing.
@@ -16,7 +17,7 @@ var (
 )
 
 // MaxRoomCapacity is the size of a room, unless its admins choose less.
-var MaxRoomCapacity = entity.NewInt("max_room_seats", 10_000, entity.Setting[int]{Unit: "people", Min: 2, Max: 100_000,
+var MaxRoomCapacity = policy.NewInt("max_room_seats", 10_000, policy.Setting[int]{Unit: "people", Min: 2, Max: 100_000,
 	About: "bounds the people who are in a room at once, without its admins. 10,000: as in Easemob."})
 
 // RoomCapacity returns how many people may be in a room at once.

@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Noun returns the word for a conversation in error messages.
@@ -47,7 +48,7 @@ func MergePermissions(p, change *pb.Permissions) {
 }
 
 // Validate checks the settings of a group or a channel.
-func Validate(p *entity.Policy, info *pb.Conversation) error {
+func Validate(p *policy.Policy, info *pb.Conversation) error {
 	noun := Noun(info)
 	switch {
 	case info.Name == "":

@@ -4,6 +4,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/mutant"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // The unread messages of a member are those after the last one that they have read or
@@ -18,7 +19,7 @@ var Markers = entity.TableBy[pb.MarkerKey]()
 var Mentions = entity.TableBy[pb.MentionsKey]()
 
 // MaxMentionNotices bounds the notifications for one message.
-var MaxMentionNotices = entity.NewInt("max_mention_notices", 5, entity.Setting[int]{Unit: "people", Min: 0, Max: 100,
+var MaxMentionNotices = policy.NewInt("max_mention_notices", 5, policy.Setting[int]{Unit: "people", Min: 0, Max: 100,
 	About: "is the number of people who are notified in their own logs when a message in a large conversation mentions them. 5, as in Telegram."})
 
 var (

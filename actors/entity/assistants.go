@@ -1,7 +1,6 @@
 package entity
 
 import (
-	"slices"
 	"strings"
 
 	"kith/actors/pb"
@@ -21,14 +20,6 @@ func IsAssistant(userID string) bool { return strings.HasPrefix(userID, Assistan
 
 // IsAssistant reports whether the Ref is that of such a user id.
 func (r Ref) IsAssistant() bool { return r.Kind == pb.Kind_USER && r.ID >= FirstAssistant }
-
-// Assistant returns the tenant's assistant with a user id, or nil.
-func (p *Policy) Assistant(userID string) *pb.AssistantItem {
-	if i := slices.IndexFunc(p.Assistants, func(a *pb.AssistantItem) bool { return a.UserId == userID }); i >= 0 {
-		return p.Assistants[i]
-	}
-	return nil
-}
 
 // AsAssistant runs a part of a Step in the name of an assistant: it is the caller for hooks, and the author of events.
 func (tx *Tx) AsAssistant(userID string, do func()) {

@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/actors/policy"
 )
 
 // One message: a Step that emits a history event and remembers its request.
@@ -16,10 +17,10 @@ func BenchmarkStep(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	policy, _ := entity.Profile("bench")
+	pol, _ := policy.Profile("bench")
 	store := &Store{}
 	m := entity.NewMemory(one, func() (entity.Reader, func()) { return store.Rows(), func() {} })
-	turn := entity.Env{Now: time.Unix(1_770_000_000, 0), Policy: &policy}
+	turn := entity.Env{Now: time.Unix(1_770_000_000, 0), Policy: &pol}
 	grant := &DoRequest{CounterId: 1, Acts: []*Act{Allow(&Grant{UserId: "ann", Number: 1}), Allow(&Grant{UserId: "bob", Number: 2})}}
 	send := &DoRequest{CounterId: 1, Acts: []*Act{Say("a message of about fifty bytes, as people write them")}}
 	run := func(req *DoRequest, id string) {

@@ -4,15 +4,16 @@ import (
 	"encoding/binary"
 
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // These functions let an operator browse a store. They check no permission, and what one call costs does
 // not depend on the size of the store.
 
 // Browse calls look with a View of any entity.
-func (r *Registry) Browse(rows Reader, ref Ref, policy *Policy, look func(v *View)) (out Outcome) {
+func (r *Registry) Browse(rows Reader, ref Ref, pol *policy.Policy, look func(v *View)) (out Outcome) {
 	defer contain(&out)
-	look(r.query(rows, ref, Caller{Tenant: ref.Tenant}, policy))
+	look(r.query(rows, ref, Caller{Tenant: ref.Tenant}, pol))
 	return Outcome{}
 }
 

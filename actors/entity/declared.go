@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // What a table says of its rows in its (table) option is checked here, when a server
@@ -150,8 +151,8 @@ func fieldIn(m protoreflect.Message, path string) (protoreflect.FieldDescriptor,
 
 // policySpan reports whether a policy has a time of this key.
 func policySpan(key string) bool {
-	k := PolicyKeyOf(key)
-	return k != nil && k.isSpan()
+	k := policy.KeyOf(key)
+	return k != nil && k.IsDuration()
 }
 
 // hasMap reports whether a message or one inside it has a map field. The bytes

@@ -4,6 +4,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A Message is a generated protobuf message with the generated fast paths.
@@ -99,12 +100,12 @@ func After[Event proto.Message](h func(*Tx, Event) error) Part {
 
 // OnChange makes h run on every entity of a kind after the server has started with another value of
 // a policy key. Use it to set timers again that depend on the key. It may also run at other times.
-func OnChange(key Duration, kind pb.Kind, h func(*Tx)) Part {
+func OnChange(key policy.Duration, kind pb.Kind, h func(*Tx)) Part {
 	return Part{change: &change{key, kind, h}}
 }
 
 type change struct {
-	key  Duration
+	key  policy.Duration
 	kind pb.Kind
 	run  func(*Tx)
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A Consumer does something outside of Steps with what has happened: it tells another server, or
@@ -214,13 +215,13 @@ func ReadLogs(rows Reader, from Key, yield func(key Key, e JournalEntry) bool) e
 func (e JournalEntry) Before(key Key) bool { return string(logKey(nil, e.Ref, e.Seq)) <= string(key) }
 
 // EventAt returns an event as the server itself may see it, or nil if it is no longer in its log.
-func (r *Registry) EventAt(rows Reader, e JournalEntry, policy *Policy) (event *Event, fault error) {
+func (r *Registry) EventAt(rows Reader, e JournalEntry, pol *policy.Policy) (event *Event, fault error) {
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {
 			event, fault = nil, page.Err
 		}
 	}()
-	v := r.query(rows, e.Ref, Caller{Tenant: e.Ref.Tenant}, policy)
+	v := r.query(rows, e.Ref, Caller{Tenant: e.Ref.Tenant}, pol)
 	if event = v.Event(e.Seq); event != nil {
 		v.show(event, FullScope)
 	}

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A limited table is one whose rows are deleted after a time, without any code of their feature:
@@ -20,7 +21,7 @@ type limited struct {
 	number uint32
 	rows   protoreflect.MessageType
 	at     protoreflect.FieldDescriptor // nil: the key begins with the hour
-	keep   *PolicyKey                   // nil: at is the end
+	keep   *policy.Key                  // nil: at is the end
 }
 
 // limitedTables returns the limited tables of entities, by number. The kernel's own are swept
@@ -30,7 +31,7 @@ func limitedTables(tables map[uint32]protoreflect.MessageType) (all []limited) {
 		d := tables[number].Descriptor()
 		t := tableOf(d)
 		if number >= firstFeatureTable && (t.At != "" || t.Life == pb.Table_FOR_A_TIME) {
-			all = append(all, limited{number, tables[number], d.Fields().ByName(protoreflect.Name(t.At)), PolicyKeyOf(t.Keep)})
+			all = append(all, limited{number, tables[number], d.Fields().ByName(protoreflect.Name(t.At)), policy.KeyOf(t.Keep)})
 		}
 	}
 	return all
@@ -40,7 +41,7 @@ func limitedTables(tables map[uint32]protoreflect.MessageType) (all []limited) {
 func Hour(t time.Time) uint32 { return bucketOf(t) }
 
 // RetentionHash returns a hash of the times in a policy for which entities keep their data.
-func (r *Registry) RetentionHash(p *Policy) uint64 {
+func (r *Registry) RetentionHash(p *policy.Policy) uint64 {
 	h := fnv.New64a()
 	spans := []time.Duration{MessageTTL.Of(p), RecoveryWindow.Of(p), RequestWindow.Of(p)}
 	for _, l := range r.limited {
@@ -65,7 +66,7 @@ func (l *limited) ends(tx *Tx, key Key, row proto.Message) time.Time {
 	if l.keep != nil {
 		keep = l.keep.Value(tx.policy).(time.Duration)
 	}
-	if keep == Unlimited {
+	if keep == policy.Unlimited {
 		return time.Time{}
 	}
 	if l.at == nil {

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A Head is the end of an entity's log.
@@ -414,9 +415,9 @@ const maxHidden = 128
 // Replay reads at most limit events of a log after a seq, as one viewer may see them, with a
 // Hole for each part that is missing or that they may not see. It does not read the events
 // between the intervals of the viewer's reach. rows is the durable view.
-func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, policy *Policy, after uint64, limit int) (page Page) {
+func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, pol *policy.Policy, after uint64, limit int) (page Page) {
 	defer func() { page = recovered(recover(), page) }()
-	v := r.query(rows, ref, viewer, policy)
+	v := r.query(rows, ref, viewer, pol)
 	head, reach := v.Head(), v.ReadScope(viewer)
 	if reach.SignalsOnly {
 		return Page{Through: after}
@@ -524,7 +525,7 @@ func (p *replay) add(e *Event) bool {
 }
 
 // Position reads the state of a log for one viewer. rows is the durable view.
-func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, policy *Policy, incarnation uint64) (p Position) {
+func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, pol *policy.Policy, incarnation uint64) (p Position) {
 	p.Ref = ref
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {
@@ -534,7 +535,7 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, policy *Policy,
 	if r.kinds[ref.Kind] == nil || ref.Tenant != viewer.Tenant {
 		return Position{Ref: ref, Err: Errorf(NotFound, "there is no such log, or you may not read it")}
 	}
-	v := r.query(rows, ref, viewer, policy)
+	v := r.query(rows, ref, viewer, pol)
 	reach := v.ReadScope(viewer)
 	if len(reach.Intervals) == 0 {
 		return Position{Ref: ref, Err: Errorf(NotFound, "there is no such log, or you may not read it")}

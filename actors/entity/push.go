@@ -6,13 +6,6 @@ import (
 	"strconv"
 )
 
-// A PushProviders says which providers of notifications a tenant has configured. Web Push needs no configuration.
-type PushProviders struct {
-	FCM, APNs, Webhook bool
-	// PlainHTTP allows endpoints of Web Push without TLS.
-	PlainHTTP bool
-}
-
 // PushKey returns the key with which a tenant signs its requests to services of Web Push (VAPID, RFC 8292). Subscriptions
 // work only with the key for which they were made, so it comes from the secret of the store that has them.
 func (s Secret) PushKey(t Tenant) *ecdsa.PrivateKey {

@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/mutant"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // protoPackage is where every method, event and table of Kith is declared.
@@ -107,7 +108,7 @@ func newIn(packages []protoreflect.FullName, features []Feature) (*Registry, err
 	errs = append(errs, r.addFollowers(features)...)
 	r.limited = limitedTables(r.tables)
 	absent := func(pkg protoreflect.FullName) bool { return !slices.Contains(packages, pkg) }
-	return r, errors.Join(append(errs, err, checkTables(protoregistry.GlobalTypes, absent), allKeys.check(), allPurposes.check())...)
+	return r, errors.Join(append(errs, err, checkTables(protoregistry.GlobalTypes, absent), policy.CheckDeclarations())...)
 }
 
 func (r *Registry) addMethods(packages []protoreflect.FullName, features []Feature) (errs []error) {

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/proto"
+
+	"kith/actors/policy"
 )
 
 // A DumpedRow is a decoded row of an entity.
@@ -22,8 +24,8 @@ type DumpedRow struct {
 // after it. They contain what people wrote, so only the operator may see them.
 func (r *Registry) Dump(rows Reader, ref Ref, table string, place []byte, yield func(DumpedRow) bool) error {
 	s := show{walk: walk{reg: r, rows: rows}}
-	policy, _ := Profile("dev") // Its limits do not matter here.
-	s.policy = &policy
+	pol, _ := policy.Profile("dev") // Its limits do not matter here.
+	s.policy = &pol
 	s.view = s.walk.view(ref)
 	start := refKey(nil, ref)
 	lower, upper := start, after(start)

@@ -1,5 +1,7 @@
 package entity
 
+import "kith/actors/policy"
+
 // A Subscription is a log whose events a user receives, other than their own.
 type Subscription struct {
 	Ref     Ref
@@ -8,19 +10,19 @@ type Subscription struct {
 
 // Subscriptions returns the other logs whose events a viewer receives, up to the limit of queries
 // of one request. more means that there are others.
-func (r *Registry) Subscriptions(rows Reader, viewer Caller, policy *Policy) (all []Subscription, more bool, fault error) {
+func (r *Registry) Subscriptions(rows Reader, viewer Caller, pol *policy.Policy) (all []Subscription, more bool, fault error) {
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {
 			more, fault = true, page.Fault // all has those that were read before.
 		}
 	}()
-	v := r.query(rows, viewer.Ref(), viewer, policy)
+	v := r.query(rows, viewer.Ref(), viewer, pol)
 	follows := r.kinds[v.ref.Kind].Subscriptions
 	if follows == nil || len(v.ReadScope(viewer).Intervals) == 0 {
 		return nil, false, nil
 	}
 	follows(v, func(f Subscription) bool {
-		if more = len(all) == QueryAsks.Of(policy); !more {
+		if more = len(all) == QueryAsks.Of(pol); !more {
 			all = append(all, f)
 		}
 		return !more
@@ -38,13 +40,13 @@ type LogState struct {
 }
 
 // LogState reads the state of a log.
-func (r *Registry) LogState(rows Reader, ref Ref, policy *Policy, incarnation uint64) (s LogState, fault error) {
+func (r *Registry) LogState(rows Reader, ref Ref, pol *policy.Policy, incarnation uint64) (s LogState, fault error) {
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {
 			fault = page.Err
 		}
 	}()
-	v := r.query(rows, ref, Caller{Tenant: ref.Tenant}, policy)
+	v := r.query(rows, ref, Caller{Tenant: ref.Tenant}, pol)
 	v.readLast().near = readStretch(rows, v.key(origins.num, nil), ofStanding)
 	origin, _ := origins.Get(v)
 	return LogState{Seq: v.Head().Seq, Revision: v.lastStamp(), Epoch: v.epochOf(incarnation, origin.GetStamp()), PushToMembers: v.named()}, nil

@@ -7,12 +7,14 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"kith/actors/policy"
 )
 
 // A Env has the inputs of a Step other than the rows and the call.
 type Env struct {
-	Now    time.Time // the server's time
-	Policy *Policy   // the tenant's
+	Now    time.Time      // the server's time
+	Policy *policy.Policy // the tenant's
 
 	// SystemTime is the machine's clock, which may be right although the server does not use it.
 	SystemTime time.Time
@@ -210,8 +212,8 @@ func contain(out *Outcome) {
 }
 
 // query returns a View of an entity in the durable view, for one query.
-func (r *Registry) query(reader Reader, ref Ref, caller Caller, policy *Policy) *View {
-	return &View{ref: ref, caller: caller, policy: policy, reg: r, rows: &durable{Reader: reader}, budget: StepReads.Of(policy), inquiry: &inquiry{asks: QueryAsks.Of(policy)}}
+func (r *Registry) query(reader Reader, ref Ref, caller Caller, pol *policy.Policy) *View {
+	return &View{ref: ref, caller: caller, policy: pol, reg: r, rows: &durable{Reader: reader}, budget: StepReads.Of(pol), inquiry: &inquiry{asks: QueryAsks.Of(pol)}}
 }
 
 func protoValue(m proto.Message) protoreflect.Value {

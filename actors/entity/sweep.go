@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A sweep deletes what an entity has no longer the right to keep: old changes and messages in its
@@ -65,7 +66,7 @@ func (m *Memory) scheduleSweep(tx *Tx, requests time.Time) {
 		switch life := MessageTTL.Of(tx.policy); {
 		case e.header.class == pb.Class_CHANGE:
 			due = earlier(due, tx.now.Add(RecoveryWindow.Of(tx.policy)))
-		case life != Unlimited:
+		case life != policy.Unlimited:
 			due = earlier(due, tx.now.Add(life))
 		}
 	}
@@ -190,7 +191,7 @@ func (m *Memory) sweepChanges(tx *Tx) (next time.Time) {
 // ones expire, or zero.
 func (tx *Tx) sweepMessages() (next time.Time) {
 	life, rules := MessageTTL.Of(tx.policy), tx.reg.kinds[tx.ref.Kind]
-	if life == Unlimited || rules.Expire == nil {
+	if life == policy.Unlimited || rules.Expire == nil {
 		return next
 	}
 	floor, _ := floors.Get(tx)

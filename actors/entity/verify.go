@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A Check verifies the rows of one entity, and reports contradictions in whole sentences: a
@@ -57,8 +58,8 @@ const progressRows = 100_000
 // It calls report for each problem, and progress, if not nil, from time to time.
 func (r *Registry) Verify(rows Reader, report func(Problem), progress func(VerifyStats)) (VerifyStats, error) {
 	w := walk{reg: r, rows: rows, report: report, erased: map[Ref]bool{}}
-	policy, _ := Profile("dev") // Policies are not in the store, and checks do not need them.
-	w.policy = &policy
+	pol, _ := policy.Profile("dev") // Policies are not in the store, and checks do not need them.
+	w.policy = &pol
 	if err := w.readNode(); err != nil {
 		return w.seen, err
 	}
@@ -89,7 +90,7 @@ type walk struct {
 
 	tenants map[Tenant]string
 	stamp   uint64 // of the last commit
-	policy  *Policy
+	policy  *policy.Policy
 
 	erased map[Ref]bool // whether a user was erased
 
@@ -455,8 +456,8 @@ func (w *walk) heard(key Key, row *pb.Heard) {
 // OrphanedRows returns the rows that live WITH_MESSAGE, although their message was revoked or has expired. It is for tests, when no tell
 // and no timer is due: the features delete them in pages.
 func (r *Registry) OrphanedRows(rows Reader, except ...string) (found []Problem, err error) {
-	policy, _ := Profile("dev")
-	w := walk{reg: r, rows: rows, policy: &policy}
+	pol, _ := policy.Profile("dev")
+	w := walk{reg: r, rows: rows, policy: &pol}
 	err = rows.Scan(nil, nil, false, func(key, _ []byte) bool {
 		number, rest, _ := splitTable(key, tableAt(key))
 		row, known := r.tables[number]

@@ -3,6 +3,8 @@ package entity
 import (
 	"math"
 	"time"
+
+	"kith/actors/policy"
 )
 
 // A rows is the source of a View: an entity's Memory in a Step, the durable view in a query.
@@ -16,7 +18,7 @@ type View struct {
 	ref    Ref
 	caller Caller
 	now    time.Time
-	policy *Policy
+	policy *policy.Policy
 	reg    *Registry
 	rows   rows
 	tx     *Tx // nil in a query
@@ -38,7 +40,7 @@ type Viewer interface {
 	Person(userID string) Caller
 	Now() time.Time
 	MaxNow() time.Time
-	Policy() *Policy
+	Policy() *policy.Policy
 	Event(seq uint64) *Event
 	ReadScope(viewer Caller) ReadScope
 	KeyedHash(purpose string, parts ...string) []byte
@@ -62,7 +64,7 @@ func (v *View) Person(userID string) Caller {
 }
 
 // Policy returns the policy of the tenant.
-func (v *View) Policy() *Policy { return v.policy }
+func (v *View) Policy() *policy.Policy { return v.policy }
 
 // Now returns the server's time at the beginning of the Step. Use it for people and policies,
 // but seqs and stamps for the order of events: after a clock was ahead, events may have times

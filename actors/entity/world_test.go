@@ -14,6 +14,7 @@ import (
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // The tables of the kernel, by the numbers in kernel.proto.
@@ -42,7 +43,7 @@ type world struct {
 	live   map[entity.Ref]*entity.Memory
 	stamp  uint64
 	turn   entity.Env
-	policy entity.Policy
+	policy policy.Policy
 	views  int // opened and not given back
 
 	signed  bool // requests are answered in numbers: see newSigned
@@ -62,8 +63,8 @@ func newWorld(t *testing.T, others ...entity.Feature) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	policy, _ := entity.Profile("dev")
-	w := &world{T: t, reg: reg, store: &Store{}, live: map[entity.Ref]*entity.Memory{}, policy: policy}
+	pol, _ := policy.Profile("dev")
+	w := &world{T: t, reg: reg, store: &Store{}, live: map[entity.Ref]*entity.Memory{}, policy: pol}
 	w.turn = entity.Env{Now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Policy: &w.policy}
 	t.Cleanup(func() {
 		if w.views != 0 {

@@ -91,7 +91,7 @@
 //
 // Each beginning of a key has a prefix: votes.Scan(tx, pb.PollVoteBySeq(seq)) reads the votes of one poll, in order.
 //
-// Create a limit that tenants may change with entity.NewInt, NewSpan or NewSwitch (see
+// Create a limit that tenants may change with policy.NewInt, NewSpan or NewSwitch (see
 // pins.go). This adds it to the configuration; `go test ./internal/config -run TestTheTable -rewrite`
 // adds it to docs/policy.md. Every other limit is a constant with a unit and a reason.
 //
@@ -104,7 +104,7 @@
 // or on a page, call conversation.Notify with a new PostNotice.Why, and give that a phrase in push/notices.go.
 //
 // Data of a person that the feature does not need for messages requires their consent. Declare
-// what it is for with entity.NewPurpose, ask user.Consented in each command that stores or uses
+// what it is for with policy.NewPurpose, ask user.Consented in each command that stores or uses
 // the data, and delete it in After(ConsentWithdrawn).
 //
 // A command can also call:

@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/actors/policy"
 )
 
 // doOn runs a program of a device on a counter; what comes of it is appended to heard.
@@ -231,10 +232,10 @@ func TestManyAskAtOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	bench, _ := entity.Profile("bench")
+	bench, _ := policy.Profile("bench")
 	h, err := Start(Config{
 		Registry: reg, Storage: &Store{}, Log: slog.New(slog.DiscardHandler),
-		Tenants: map[string]*entity.Policy{"acme": &bench}, Fatal: func(err error) { t.Error(err) },
+		Tenants: map[string]*policy.Policy{"acme": &bench}, Fatal: func(err error) { t.Error(err) },
 	})
 	if err != nil {
 		t.Fatal(err)

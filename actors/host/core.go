@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/mutant"
+	"kith/actors/policy"
 )
 
 // Storage is what a Core needs of the store.
@@ -103,7 +104,7 @@ type Config struct {
 	Rooms entity.RoomPresence
 
 	// Tenants are the policies of the configured tenants, by name.
-	Tenants map[string]*entity.Policy
+	Tenants map[string]*policy.Policy
 
 	// Fatal ends the process. It is called when storage has failed, because the server can
 	// no longer tell what is durable.

@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 )
 
 // Features bound their work in rows, and may be wrong about what a row costs. A door charges a request only when it
 // is answered, and knows nothing of its tells. So the time of each slow Step counts against its caller here, at once.
 
-var effortPerMinute = entity.NewDuration("effort_per_minute", 6*time.Second, entity.Setting[time.Duration]{Min: time.Second, Max: entity.Unlimited,
-	Profiles: map[string]time.Duration{"dev": entity.Unlimited, "bench": entity.Unlimited},
+var effortPerMinute = policy.NewDuration("effort_per_minute", 6*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: policy.Unlimited,
+	Profiles: map[string]time.Duration{"dev": policy.Unlimited, "bench": policy.Unlimited},
 	About:    "is how long one person's slow commands may run, half of it at once, and as much again for the work that follows from them. 6 s: a tenth of a core."})
 
 const (
@@ -43,12 +44,12 @@ type effort struct {
 }
 
 // count notes a slow Step, or slow answers to its questions. Those of timers and of server keys are nobody's.
-func (e *efforts) count(j *Job, p *entity.Policy, took, now time.Duration) {
+func (e *efforts) count(j *Job, p *policy.Policy, took, now time.Duration) {
 	call := j.call
 	if j.IsTell() {
 		call = &j.tell.Call
 	}
-	if call == nil || call.Caller.Number == 0 || call.Caller.Key() != "" || effortPerMinute.Of(p) == entity.Unlimited {
+	if call == nil || call.Caller.Number == 0 || call.Caller.Key() != "" || effortPerMinute.Of(p) == policy.Unlimited {
 		return
 	}
 	e.mu.Lock()

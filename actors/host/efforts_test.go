@@ -7,11 +7,12 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/actors/policy"
 )
 
 func TestSlowStepsCountAgainstTheirCallerAtOnce(t *testing.T) {
 	for told, want := range map[bool][]bool{false: {true, true, false, false}, true: {true, false, false, false}} {
-		usual, _ := entity.Profile("kaliu")
+		usual, _ := policy.Profile("kaliu")
 		n := newNode(t, func(c *Config) { c.Tenants["acme"] = &usual })
 		n.Observe = func(_ *Activation, j *Job, _ entity.Env, out *entity.Outcome) {
 			if j != nil && !j.forget && j.IsTell() == told && out.Err == nil {

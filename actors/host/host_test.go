@@ -16,6 +16,7 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/actors/policy"
 )
 
 // A city is a Host with everybody who uses it.
@@ -32,12 +33,12 @@ func newCity(t testing.TB, listener Listener, change ...func(*Config)) *city {
 	if err != nil {
 		t.Fatal(err)
 	}
-	policy, _ := entity.Profile("bench")
+	pol, _ := policy.Profile("bench")
 	c := &city{TB: t, store: &Store{}, fatal: make(chan error, 1)}
 	config := Config{
 		Registry: reg, Storage: c.store, Listener: listener,
 		Log:     slog.New(slog.NewTextHandler(io.Discard, nil)),
-		Tenants: map[string]*entity.Policy{"acme": &policy},
+		Tenants: map[string]*policy.Policy{"acme": &pol},
 		Fatal: func(err error) {
 			select {
 			case c.fatal <- err:

@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/actors/policy"
 )
 
 // A node is a Core that the test drives by hand: one thread, queues in order.
@@ -54,12 +55,12 @@ func newNode(t *testing.T, change ...func(*Config)) *node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dev, _ := entity.Profile("dev")
-	bench, _ := entity.Profile("bench")
+	dev, _ := policy.Profile("dev")
+	bench, _ := policy.Profile("bench")
 	n.config = Config{
 		Registry: reg, Storage: watched{n.store, n}, Clock: n, Scheduler: n, Listener: n,
 		Log:     slog.New(slog.NewTextHandler(io.Discard, nil)),
-		Tenants: map[string]*entity.Policy{"acme": &dev, "zeta": &bench},
+		Tenants: map[string]*policy.Policy{"acme": &dev, "zeta": &bench},
 		Fatal:   func(err error) { n.fatal = errors.Join(n.fatal, err) },
 	}
 	for _, c := range change {

@@ -10,13 +10,14 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/mutant"
+	"kith/actors/policy"
 )
 
 // A Replica is what every node does with its copy of the store: it answers queries, keeps an index, and passes
 // on what has become durable.
 type Replica struct {
 	Config
-	policies map[entity.Tenant]*entity.Policy
+	policies map[entity.Tenant]*policy.Policy
 	numbers  map[string]entity.Tenant
 	core     atomic.Pointer[Core] // nil: another node runs the entities
 
@@ -79,7 +80,7 @@ func (r *Replica) intern(view entity.Reader, stamp uint64) (err error) {
 	if r.numbers, writes, err = NumberTenants(view, r.RetentionHashes()); err != nil {
 		return err
 	}
-	r.policies = map[entity.Tenant]*entity.Policy{}
+	r.policies = map[entity.Tenant]*policy.Policy{}
 	for name, t := range r.numbers {
 		r.policies[t] = r.Tenants[name]
 	}
@@ -95,8 +96,8 @@ func (r *Replica) intern(view entity.Reader, stamp uint64) (err error) {
 // RetentionHashes returns Registry.Lives of each tenant's policy.
 func (c *Config) RetentionHashes() map[string]uint64 {
 	lives := map[string]uint64{}
-	for name, policy := range c.Tenants {
-		lives[name] = c.Registry.RetentionHash(policy)
+	for name, pol := range c.Tenants {
+		lives[name] = c.Registry.RetentionHash(pol)
 	}
 	return lives
 }
@@ -127,12 +128,12 @@ func (r *Replica) Tenant(name string) (entity.Tenant, bool) {
 }
 
 // Policy returns the policy of a tenant, or nil if it is not configured.
-func (r *Replica) Policy(t entity.Tenant) *entity.Policy { return r.policies[t] }
+func (r *Replica) Policy(t entity.Tenant) *policy.Policy { return r.policies[t] }
 
 var errNoTenant = entity.Errorf(entity.NotFound, "there is no such tenant")
 
 // policyOf returns nil also if the call would leave the caller's tenant.
-func (r *Replica) policyOf(call *entity.Call) *entity.Policy {
+func (r *Replica) policyOf(call *entity.Call) *policy.Policy {
 	if call.To.Tenant != call.Caller.Tenant {
 		return nil
 	}

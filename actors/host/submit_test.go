@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/actors/policy"
 )
 
 func TestTheBoundOfAMailboxRefusesClientsAndNoTells(t *testing.T) {
@@ -236,7 +237,7 @@ func TestTenantsKeepTheirNumbersForEver(t *testing.T) {
 	if n.tenant("acme") != acme || n.tenant("zeta") != zeta || aaaa == acme || aaaa == zeta || aaaa == 0 {
 		t.Errorf("with aaaa (%d): acme = %d, zeta = %d, were %d, %d", aaaa, n.tenant("acme"), n.tenant("zeta"), acme, zeta)
 	}
-	n.config.Tenants = map[string]*entity.Policy{"zeta": dev}
+	n.config.Tenants = map[string]*policy.Policy{"zeta": dev}
 	n.start()
 	if _, ok := n.Tenant("acme"); ok || n.tenant("zeta") != zeta || n.Policy(acme) != nil || n.Policy(zeta) != dev {
 		t.Error("a tenant that is not configured is still served, or zeta is not")

@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/actors/policy"
 )
 
 const aDay = 24 * time.Hour
@@ -15,9 +16,9 @@ const aDay = 24 * time.Hour
 // keepChanges starts the node again with another recovery window.
 func (n *node) keepChanges(life time.Duration) {
 	n.t.Helper()
-	policy := *n.config.Tenants["acme"]
-	entity.RecoveryWindow.Set(&policy, life)
-	n.config.Tenants = map[string]*entity.Policy{"acme": &policy, "zeta": n.config.Tenants["zeta"]}
+	pol := *n.config.Tenants["acme"]
+	entity.RecoveryWindow.Set(&pol, life)
+	n.config.Tenants = map[string]*policy.Policy{"acme": &pol, "zeta": n.config.Tenants["zeta"]}
 	n.start()
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/actors/policy"
 )
 
 // The tables of the shards, by their numbers in kernel.proto.
@@ -291,7 +292,7 @@ func TestASecondReplayWaitsForTheFirst(t *testing.T) {
 func (n *node) park(tells int) {
 	n.t.Helper()
 	all := n.config.Tenants
-	n.config.Tenants = map[string]*entity.Policy{"zeta": all["zeta"]}
+	n.config.Tenants = map[string]*policy.Policy{"zeta": all["zeta"]}
 	n.start()
 	n.settle()
 	n.wantRows("without its tenant", 0, tells, 0)

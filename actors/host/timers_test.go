@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	. "kith/actors/entity/entitytest"
+	"kith/actors/policy"
 )
 
 // dueTable finds the timers of a shard; by its number in kernel.proto.
@@ -380,7 +381,7 @@ func TestATimerOfATenantThatIsGoneWaitsForIt(t *testing.T) {
 	n := newNode(t)
 	n.timed(1, Say("x"), Later("a", n.in(time.Second), Say("y")))
 	all := n.config.Tenants
-	n.config.Tenants = map[string]*entity.Policy{"zeta": all["zeta"]}
+	n.config.Tenants = map[string]*policy.Policy{"zeta": all["zeta"]}
 	n.start()
 	for range 60 {
 		n.tick()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 )
 
 const (
@@ -28,8 +29,8 @@ func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard
 	fail := func(err *entity.Error) {
 		done(entity.InitialPositions{Positions: []entity.Position{{Ref: viewer.Ref(), Err: err}}})
 	}
-	policy := r.policies[viewer.Tenant]
-	if policy == nil {
+	pol := r.policies[viewer.Tenant]
+	if pol == nil {
 		fail(errNoTenant)
 		return
 	}
@@ -39,7 +40,7 @@ func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard
 				fail(refusal)
 				return
 			}
-			done(r.welcome(viewer, heard, policy, all))
+			done(r.welcome(viewer, heard, pol, all))
 		})
 	})
 }
@@ -62,11 +63,11 @@ func (r *Replica) afterTells(ref entity.Ref, waits int, then func(all bool)) {
 
 // welcome uses the list in the user's rows if sure, which means that it is up to date. If
 // not, it asks each conversation whether the user is a member.
-func (r *Replica) welcome(viewer entity.Caller, heard map[entity.Ref]uint64, policy *entity.Policy, sure bool) (w entity.InitialPositions) {
+func (r *Replica) welcome(viewer entity.Caller, heard map[entity.Ref]uint64, pol *policy.Policy, sure bool) (w entity.InitialPositions) {
 	view := r.positionReader(viewer.Ref())
 	defer r.giveBack(view)
 	position := func(f entity.Subscription) entity.Position {
-		p := r.Registry.Position(view, f.Ref, viewer, policy, r.Storage.Incarnation())
+		p := r.Registry.Position(view, f.Ref, viewer, pol, r.Storage.Incarnation())
 		r.noteRead(f.Ref, p.Fault)
 		p.JoinSeq = f.JoinSeq
 		return p
@@ -75,13 +76,13 @@ func (r *Replica) welcome(viewer entity.Caller, heard map[entity.Ref]uint64, pol
 	if w.Positions[0].Err != nil {
 		return w
 	}
-	all, more, fault := r.Registry.Subscriptions(view, viewer, policy)
+	all, more, fault := r.Registry.Subscriptions(view, viewer, pol)
 	r.noteRead(viewer.Ref(), fault)
-	latest := r.latest(all, heard, policy)
-	w.More = more || !sure || len(latest) > entity.MaxChannels.Of(policy)
-	w.Positions = slices.Grow(w.Positions, min(len(latest), entity.MaxChannels.Of(policy)))
+	latest := r.latest(all, heard, pol)
+	w.More = more || !sure || len(latest) > entity.MaxChannels.Of(pol)
+	w.Positions = slices.Grow(w.Positions, min(len(latest), entity.MaxChannels.Of(pol)))
 	own, returns := heard[viewer.Ref()]
-	for _, l := range latest[:min(len(latest), entity.MaxChannels.Of(policy))] {
+	for _, l := range latest[:min(len(latest), entity.MaxChannels.Of(pol))] {
 		if at, asked := heard[l.Ref]; !sure || asked && at != l.Seq || !asked && returns && l.JoinSeq > own {
 			w.Positions = append(w.Positions, position(l.Subscription))
 		} else {
@@ -91,7 +92,7 @@ func (r *Replica) welcome(viewer entity.Caller, heard map[entity.Ref]uint64, pol
 	others := 0 // Conversations that the user has left, or was never in.
 	for ref := range heard {
 		_, follows := slices.BinarySearchFunc(all, ref.ID, func(f entity.Subscription, id uint64) int { return cmp.Compare(f.Ref.ID, id) })
-		if ref == viewer.Ref() || follows || others == entity.MaxChannels.Of(policy) {
+		if ref == viewer.Ref() || follows || others == entity.MaxChannels.Of(pol) {
 			continue
 		}
 		others++
@@ -108,7 +109,7 @@ type standing struct {
 
 // latest returns the logs whose events are sent to all members, and those in heard. The
 // log with the latest event comes first.
-func (r *Replica) latest(all []entity.Subscription, heard map[entity.Ref]uint64, policy *entity.Policy) []standing {
+func (r *Replica) latest(all []entity.Subscription, heard map[entity.Ref]uint64, pol *policy.Policy) []standing {
 	found := make([]standing, 0, len(all))
 	var unknown []int // in found
 	var rooms []*head // for each of these
@@ -122,7 +123,7 @@ func (r *Replica) latest(all []entity.Subscription, heard map[entity.Ref]uint64,
 	if len(unknown) > 0 {
 		view := r.Storage.Snapshot() // Opened after get: heads.put adds what is published since then.
 		for n, i := range unknown {
-			read, fault := r.Registry.LogState(view, found[i].Ref, policy, r.Storage.Incarnation())
+			read, fault := r.Registry.LogState(view, found[i].Ref, pol, r.Storage.Incarnation())
 			r.noteRead(found[i].Ref, fault)
 			if fault == nil {
 				found[i].LogState = r.heads.put(found[i].Ref, rooms[n], read)

@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // keptHours is how much longer than promised data may stay: everything is swept within an hour.
@@ -65,27 +66,27 @@ func (t *town) outlived(key string, end, now time.Time) {
 // end returns when a row has to be deleted; zero: not before a person does it. Rows of other tables
 // are not limited.
 func (t *town) end(table string, key, val []byte) (end time.Time, limited bool) {
-	policy := &t.soak.Policy
+	pol := &t.soak.Policy
 	switch table {
 	case "Log":
 		at, err := entity.TimeOf(key, val)
 		if err != nil {
 			t.world.fail("an event: %w", err)
 		}
-		life := entity.RecoveryWindow.Of(policy)
+		life := entity.RecoveryWindow.Of(pol)
 		if entity.ClassOf(val) == pb.Class_HISTORY {
-			life = entity.MessageTTL.Of(policy)
+			life = entity.MessageTTL.Of(pol)
 			if keep := time.Duration(t.soak.Keep) * time.Second; keep != 0 {
 				life = keep
 			}
 		}
-		if life == entity.Unlimited {
+		if life == policy.Unlimited {
 			return end, true
 		}
 		return at.Add(life), true
 	case "Requested":
 		const hourAt = 16 // after the address of the entity and the number of the table
-		return time.Unix(int64(binary.BigEndian.Uint32(key[hourAt:])+1)*8*3600, 0).Add(entity.RequestWindow.Of(policy)), true
+		return time.Unix(int64(binary.BigEndian.Uint32(key[hourAt:])+1)*8*3600, 0).Add(entity.RequestWindow.Of(pol)), true
 	}
 	row, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName("kith.v1." + table))
 	if err != nil {
@@ -102,7 +103,7 @@ func (t *town) end(table string, key, val []byte) (end time.Time, limited bool) 
 	at := m.Get(row.Descriptor().Fields().ByName(protoreflect.Name(option.At))).Int()
 	keep := time.Duration(0)
 	if option.Keep != "" {
-		keep = entity.PolicyKeyOf(option.Keep).Value(policy).(time.Duration)
+		keep = policy.KeyOf(option.Keep).Value(pol).(time.Duration)
 	}
 	return time.UnixMilli(at).Add(keep), at != 0
 }

@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // canary is a text that only one person writes, and by which others have saved them.
@@ -25,7 +26,7 @@ func (d *driver) erase(steps int) {
 		t, _ := w.core.Tenant(name)
 		user := d.pick(people...)
 		who := entity.UserCaller(t, user, devices[0])
-		messages := entity.PolicyKeyOf("account_delete_messages").Value(w.policies[name]).(bool)
+		messages := policy.KeyOf("account_delete_messages").Value(w.policies[name]).(bool)
 		d.confide(who, messages)
 		d.confideReports(who, messages)
 		d.confideGatherings(who)

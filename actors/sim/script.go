@@ -24,6 +24,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/mutant"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // RunScripts runs every file that matches glob as a dialogue with a new server, and compares
@@ -107,7 +108,7 @@ type Server struct {
 	outside  map[*entity.Method]proto.Message
 
 	now    time.Time
-	policy *entity.Policy
+	policy *policy.Policy
 	tenant entity.Tenant
 	names  map[string]string // the values of $name
 	known  map[entity.Tenant][]string
@@ -137,17 +138,17 @@ var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 const perCall = time.Second
 
 // Policy sets the policy of all tenants from now on.
-func (s *Server) Policy(p entity.Policy) { s.policy = &p }
+func (s *Server) Policy(p policy.Policy) { s.policy = &p }
 
 // NewServer returns a Server without rows. Its tenant is 1 and has the profile dev.
 func NewServer(reg *entity.Registry) *Server {
-	policy, ok := entity.Profile("dev")
+	pol, ok := policy.Profile("dev")
 	if !ok {
 		panic("sim: there is no profile dev")
 	}
 	return &Server{
 		reg: reg, rows: NewModel(), memories: map[entity.Ref]*entity.Memory{},
-		outside: map[*entity.Method]proto.Message{}, now: start, policy: &policy, tenant: 1, names: map[string]string{}, known: map[entity.Tenant][]string{},
+		outside: map[*entity.Method]proto.Message{}, now: start, policy: &pol, tenant: 1, names: map[string]string{}, known: map[entity.Tenant][]string{},
 		print: printer{conversations: map[uint64]string{}, tokens: map[string]string{}, users: map[uint64]string{}, start: start},
 	}
 }
@@ -281,12 +282,12 @@ func (s *Server) due() (first entity.DueTimer, ok bool, err error) {
 
 // setPolicy sets a profile and changes some of its keys.
 func (s *Server) setPolicy(profile string, keys []datadriven.CmdArg) error {
-	p, ok := entity.Profile(profile)
+	p, ok := policy.Profile(profile)
 	if !ok {
 		return fmt.Errorf("there is no profile %s", profile)
 	}
 	for _, key := range keys {
-		k := entity.PolicyKeyOf(key.Key)
+		k := policy.KeyOf(key.Key)
 		if k == nil || len(key.Vals) != 1 {
 			return fmt.Errorf("a policy key must have the form key=value, got %s", key.Key)
 		}
@@ -307,7 +308,7 @@ func policyValue(like any, text string) (any, error) {
 		return strconv.Atoi(text)
 	case time.Duration:
 		if text == "unlimited" {
-			return entity.Unlimited, nil
+			return policy.Unlimited, nil
 		}
 		return time.ParseDuration(text)
 	default:

@@ -8,6 +8,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // The sides of a direct conversation change without an event, because the other person must not
@@ -74,8 +75,8 @@ func (o *oracle) sided(ref entity.Ref, j *host.Job, turn entity.Env, out *entity
 	case *pb.DeclineDirectRequest:
 		return func() { o.declined(o.talk(ref), me) }
 	case *pb.ClearDirectRequest:
-		if p := o.w.core.Policy(ref.Tenant); ref.ID != o.w.directWithAssistant(c.Caller) && (entity.PolicyKeyOf("revoke_direct_by_either").Value(p) != true ||
-			entity.PolicyKeyOf("revoke_window_direct").Value(p) != entity.Unlimited) {
+		if p := o.w.core.Policy(ref.Tenant); ref.ID != o.w.directWithAssistant(c.Caller) && (policy.KeyOf("revoke_direct_by_either").Value(p) != true ||
+			policy.KeyOf("revoke_window_direct").Value(p) != policy.Unlimited) {
 			o.w.fail("%s: %s has cleared it, but may not revoke all its messages", ref, me)
 		}
 		if out.Reply.(*pb.ClearDirectResponse).Seq != 0 {

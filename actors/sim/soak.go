@@ -16,6 +16,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A Soak simulates a small town over many days, on the real host and the real storage. Its
@@ -23,7 +24,7 @@ import (
 // a store keeps and which it deletes.
 type Soak struct {
 	Seed   uint64
-	Policy entity.Policy
+	Policy policy.Policy
 	PerDay int    // calls in a day
 	Keep   uint32 // how long every conversation keeps its messages, in seconds; 0: for ever
 
@@ -54,7 +55,7 @@ func (s Soak) Run(features ...entity.Feature) ([]Census, map[string]Tally, error
 		world: &world{
 			rng: rand.New(rand.NewPCG(s.Seed, 0)), reg: reg, trace: func(string, ...any) {},
 			disk: vfs.NewMem(), clocks: newClocks(),
-			policies: map[string]*entity.Policy{"town": &s.Policy},
+			policies: map[string]*policy.Policy{"town": &s.Policy},
 		},
 	}
 	if err := t.world.start(); err != nil {

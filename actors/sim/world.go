@@ -14,6 +14,7 @@ import (
 	"kith/actors/host"
 	"kith/actors/mutant"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/storage"
 )
 
@@ -22,7 +23,7 @@ import (
 type world struct {
 	rng      *rand.Rand
 	reg      *entity.Registry
-	policies map[string]*entity.Policy // by tenant
+	policies map[string]*policy.Policy // by tenant
 	mutant   mutant.ID
 	trace    func(format string, args ...any)
 
@@ -61,37 +62,37 @@ type timer struct {
 
 // tenants returns the tenants of every world. There are two, so that mixing them up would be
 // noticed.
-func tenants() map[string]*entity.Policy {
-	all := map[string]*entity.Policy{}
+func tenants() map[string]*policy.Policy {
+	all := map[string]*policy.Policy{}
 	for name, profile := range map[string]string{"east": "chatters", "west": "kaliu"} {
-		p, ok := entity.Profile(profile)
+		p, ok := policy.Profile(profile)
 		if !ok {
 			panic("sim: no profile " + profile)
 		}
 		for key, value := range map[string]any{
-			"create_users": true, "account_id_kept": 24 * time.Hour, "account_idle_kept": entity.Unlimited,
+			"create_users": true, "account_id_kept": 24 * time.Hour, "account_idle_kept": policy.Unlimited,
 			"auto_delete_step": time.Second, "task_give_up": 30 * 24 * time.Hour, "upload_life": fileWait, "once_life": fileWait,
 			"tribe_grace": 24 * time.Hour, "translates": true,
 			// There are only four users, so the limits are small.
 			"large_above": 3, "small_below": 2, "max_invites": 2, "max_admins": 3, "subscribers_shown": 2,
 		} {
-			entity.PolicyKeyOf(key).Set(&p, value)
+			policy.KeyOf(key).Set(&p, value)
 		}
-		p.Terms = &entity.Terms{{Number: 1, Texts: []entity.TermsText{{Language: "en", Text: "We store messages."}}}}
+		p.Terms = &policy.Terms{{Number: 1, Texts: []policy.TermsText{{Language: "en", Text: "We store messages."}}}}
 		p.Assistants = []*pb.AssistantItem{Assistant("ask")}
 		all[name] = &p
 	}
-	entity.PolicyKeyOf("encounters").Set(all["east"], true)
-	entity.PolicyKeyOf("checked").Set(all["west"], true)
-	entity.PolicyKeyOf("scanned").Set(all["west"], true)
-	entity.PolicyKeyOf("account_delete_delay").Set(all["west"], 10*time.Minute)
-	entity.PolicyKeyOf("message_life").Set(all["west"], 24*time.Hour) // Clocks are sometimes years off.
+	policy.KeyOf("encounters").Set(all["east"], true)
+	policy.KeyOf("checked").Set(all["west"], true)
+	policy.KeyOf("scanned").Set(all["west"], true)
+	policy.KeyOf("account_delete_delay").Set(all["west"], 10*time.Minute)
+	policy.KeyOf("message_life").Set(all["west"], 24*time.Hour) // Clocks are sometimes years off.
 	return all
 }
 
 // policyCount returns the value of a policy key by its name, because the simulation shares no
 // code with features.
-func policyCount(p *entity.Policy, key string) int { return entity.PolicyKeyOf(key).Value(p).(int) }
+func policyCount(p *policy.Policy, key string) int { return policy.KeyOf(key).Value(p).(int) }
 
 // newWorld returns a world whose node has not started.
 func newWorld(seed uint64, reg *entity.Registry, active mutant.ID, trace func(string, ...any)) *world {

@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // What is known about the age of the user, who doubts it, and who has posed as a minor to them. Only the
@@ -18,9 +19,9 @@ var (
 
 // These settings say how old the users of a tenant are.
 var (
-	AskAge = entity.NewBool("ask_age", false, entity.Setting[bool]{
+	AskAge = policy.NewBool("ask_age", false, policy.Setting[bool]{
 		Profiles: map[string]bool{"kaliu": true, "baba": true},
-		Check: func(p *entity.Policy, ask bool) error {
+		Check: func(p *policy.Policy, ask bool) error {
 			if ask && p.Name == "chatters" {
 				return errors.New("profile chatters: ask_age is true; its users are promised that nobody asks for their age")
 			}
@@ -28,11 +29,11 @@ var (
 		},
 		About: "requires people to say when they were born before they can use the server, unless their token has the claim birthdate. " +
 			"Only their age band is stored. If it is false, that is stored only for those whose token says that they are minors, and the other settings about ages have no effect."})
-	MinAge = entity.NewInt("least_age", 0, entity.Setting[int]{Unit: "years", Min: 0, Max: 18,
+	MinAge = policy.NewInt("least_age", 0, policy.Setting[int]{Unit: "years", Min: 0, Max: 18,
 		Profiles: map[string]int{"kaliu": 14, "baba": 13},
 		Promised: map[string][2]int{"kaliu": {14, 18}, "baba": {13, 18}},
 		About:    "is the age from which people can use the server. Many countries have a law about it, with ages from 13 to 16: see least_age_by_country."})
-	AgeRetry = entity.NewDuration("age_retry", 24*time.Hour, entity.Setting[time.Duration]{Min: time.Minute, Max: 30 * 24 * time.Hour,
+	AgeRetry = policy.NewDuration("age_retry", 24*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * 24 * time.Hour,
 		About: "is how long people who are too young cannot give another birth date, on their device also with other accounts. 24 h: until then most have stopped trying."})
 )
 

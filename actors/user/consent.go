@@ -5,19 +5,20 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Consents is the ledger of what a user has agreed to. Only RecordConsent writes it.
 var Consents = entity.TableBy[pb.ConsentKey]()
 
 // ImportContacts is the purpose of storing the contacts of somebody's phone.
-var ImportContacts = entity.NewPurpose("contacts", 1, "to find out which of the people in your address book are here, and to tell you when others join")
+var ImportContacts = policy.NewPurpose("contacts", 1, "to find out which of the people in your address book are here, and to tell you when others join")
 
 // Terms is the name under which the ledger has the versions of the terms that a user has
 // accepted.
 const Terms = "terms"
 
-var acceptTerms = entity.NewBool("accept_terms", false, entity.Setting[bool]{
+var acceptTerms = policy.NewBool("accept_terms", false, policy.Setting[bool]{
 	About: "requires people to accept the terms before they can use the server, and again after a material change. " +
 		"Usually false: an app needs a page for it, or asks when people sign up."})
 
@@ -29,7 +30,7 @@ const maxConsentEntries = 1000
 // one row. Ask it in each command that stores or uses the data, also if the work goes on in
 // another Step: they may have withdrawn their consent meanwhile. It does not hold while somebody gets the data
 // who was not named to them.
-func Consented(v entity.Viewer, p entity.Purpose) bool {
+func Consented(v entity.Viewer, p policy.Purpose) bool {
 	_, last := lastConsent(v, p.Name)
 	return last.GetGiven() && last.Version == p.Version &&
 		!slices.ContainsFunc(v.Policy().Recipients[p.Name], func(who string) bool { return !slices.Contains(last.Recipients, who) })
@@ -70,7 +71,7 @@ func RecordConsent(tx *entity.Tx, purpose string, version uint32, given bool) er
 
 // WithdrawConsent ends a consent, if there is one. The features that use the data delete it in
 // After(ConsentWithdrawn).
-func WithdrawConsent(tx *entity.Tx, p entity.Purpose) error {
+func WithdrawConsent(tx *entity.Tx, p policy.Purpose) error {
 	if !LastConsent(tx, p.Name).GetGiven() {
 		return nil
 	}

@@ -5,15 +5,16 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Guardians has the guardian of the user. Only the feature guardians writes it.
 var Guardians = entity.OneRow[pb.Guardian]()
 
 // GuardianAge says who needs a guardian.
-var GuardianAge = entity.NewInt("guardian_age", 0, entity.Setting[int]{Unit: "years", Min: 0, Max: 18,
+var GuardianAge = policy.NewInt("guardian_age", 0, policy.Setting[int]{Unit: "years", Min: 0, Max: 18,
 	Profiles: map[string]int{"kaliu": 18},
-	Check: func(_ *entity.Policy, years int) error {
+	Check: func(_ *policy.Policy, years int) error {
 		if years != 0 && (years < BandEnds(pb.AgeBand_UNDER_14) || years%2 != 0) {
 			return fmt.Errorf("guardian_age is %d; it must be 0, 14, 16 or 18, because only these age bands are stored", years)
 		}

@@ -3,6 +3,7 @@ package user
 import (
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // The tables of the people whom a user knows, and of what the user allows them. The features
@@ -16,11 +17,11 @@ var (
 	Waves      = entity.TableBy[pb.MutualWaveKey]()
 )
 
-var strangersAsk = entity.NewBool("strangers_ask", true, entity.Setting[bool]{
+var strangersAsk = policy.NewBool("strangers_ask", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},
 	About:    "lets people who have nothing to do with each other send a request first, unless the receiver allows more. false: everybody may write to everybody."})
 
-var foundByNumber = entity.NewBool("found_by_number", false, entity.Setting[bool]{
+var foundByNumber = policy.NewBool("found_by_number", false, policy.Setting[bool]{
 	About: "lets everybody who has a person's phone number find them, unless the person chooses otherwise. false: only people whose number the person has, too, so that nobody can find out who is here by trying numbers."})
 
 // An Requester is somebody who wants to see something of a user, or to reach them.
@@ -167,7 +168,7 @@ func audienceOf(v entity.Viewer, act pb.Act, rule *pb.PrivacyRule) (pb.Audience,
 	return audience, pb.Reason_RULE
 }
 
-func defaultAudience(p *entity.Policy, act pb.Act) pb.Audience {
+func defaultAudience(p *policy.Policy, act pb.Act) pb.Audience {
 	switch act {
 	case pb.Act_SEE_PROFILE, pb.Act_CREDIT, pb.Act_SEE_NEARBY, pb.Act_SHOW_TO_ASSISTANT:
 		return pb.Audience_EVERYBODY

@@ -6,13 +6,14 @@ import (
 	"unicode/utf8"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 )
 
-var maxNameChars = entity.NewInt("max_person_name_chars", 64, entity.Setting[int]{Unit: "code points", Min: 1, Max: 255,
+var maxNameChars = policy.NewInt("max_person_name_chars", 64, policy.Setting[int]{Unit: "code points", Min: 1, Max: 255,
 	About: "bounds a person's first name, and their last name. 64, as in Telegram."})
 
 // ValidateNames returns an error if somebody cannot have these names. Either may be empty.
-func ValidateNames(g entity.Provider, first, last string) error {
+func ValidateNames(g policy.Provider, first, last string) error {
 	most := maxNameChars.Of(g)
 	switch {
 	case utf8.RuneCountInString(first) > most || utf8.RuneCountInString(last) > most:
@@ -24,7 +25,7 @@ func ValidateNames(g entity.Provider, first, last string) error {
 }
 
 // ValidateOwnNames is stricter, because other people read these names.
-func ValidateOwnNames(g entity.Provider, first, last string) error {
+func ValidateOwnNames(g policy.Provider, first, last string) error {
 	switch {
 	case strings.ContainsFunc(first+last, IsLayoutControl):
 		return entity.Errorf(entity.Invalid, "names must not contain control characters")

@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Credentials has how the user signs in; the feature signin writes it. Log writes SecurityLog.
@@ -24,7 +25,7 @@ const day = 24 * time.Hour
 const MaxProbation = 7 * day
 
 // This key is used by the table SecurityLog, whose rows go up to eight hours later.
-var _ = entity.NewDuration("security_log_life", 180*day, entity.Setting[time.Duration]{Min: 30 * day, Max: 1094 * day,
+var _ = policy.NewDuration("security_log_life", 180*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 1094 * day,
 	Profiles: map[string]time.Duration{"baba": 89 * day},
 	Promised: map[string][2]time.Duration{
 		"kaliu": {180 * day, 1094 * day}, "baba": {30 * day, 89 * day}, "chatters": {30 * day, 364 * day},

@@ -7,13 +7,14 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Accounts has the row that identifies the user.
 var Accounts = entity.OneRow[pb.Account]()
 
 // CreateUsers lets people come by themselves.
-var CreateUsers = entity.NewBool("create_users", true, entity.Setting[bool]{
+var CreateUsers = policy.NewBool("create_users", true, policy.Setting[bool]{
 	About: "creates a user when they sign up, or first connect with a valid token. false: only a server key creates users (Users.Create)."})
 
 // Claim assigns this entity to a subject, if it has none yet. It returns an error if the

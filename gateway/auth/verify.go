@@ -15,6 +15,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // MaxTokenBytes bounds a token. 8 KiB: the usual limit of proxies for a header, and more
@@ -46,7 +47,7 @@ type Tenant struct {
 	Number   entity.Tenant // its number in the names of entities
 	Audience string        // tokens must have it in the claim "aud"; empty: "aud" is ignored
 	Keys     []Key         // at least one
-	Policy   *entity.Policy
+	Policy   *policy.Policy
 }
 
 // A Lease limits how long a client may keep open what it opened with a token, such as a

@@ -19,6 +19,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 )
 
 // start is the current time at the beginning of each test.
@@ -28,7 +29,7 @@ var start = time.Unix(1_800_000_000, 0)
 type fixture struct {
 	now      time.Time
 	verifier *Verifier
-	policy   entity.Policy
+	policy   policy.Policy
 
 	alpha, beta, named ed25519.PrivateKey // named: alpha's, with the key id "rotated"
 	secret             []byte             // alpha's, for HS256
@@ -47,11 +48,11 @@ var rsaKey = sync.OnceValue(func() *rsa.PrivateKey {
 
 func newFixture(t testing.TB) *fixture {
 	t.Helper()
-	policy, ok := entity.Profile("kaliu")
+	pol, ok := policy.Profile("kaliu")
 	if !ok {
 		t.Fatal("no profile kaliu")
 	}
-	fx := &fixture{now: start, policy: policy, secret: []byte(strings.Repeat("s3cret! ", 4)), rsa: rsaKey()}
+	fx := &fixture{now: start, policy: pol, secret: []byte(strings.Repeat("s3cret! ", 4)), rsa: rsaKey()}
 	for _, key := range []*ed25519.PrivateKey{&fx.alpha, &fx.beta, &fx.named} {
 		_, private, err := ed25519.GenerateKey(rand.Reader)
 		must(t, err)

@@ -20,6 +20,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/auth"
 	"kith/gateway/ratelimit"
 )
@@ -104,7 +105,7 @@ type fixture struct {
 	copies   fakeExporter
 
 	mu     sync.Mutex // guards the fields below
-	policy entity.Policy
+	policy policy.Policy
 	clock  time.Time
 }
 
@@ -160,7 +161,7 @@ func prepare(tb testing.TB, change func(*Config)) *fixture {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	dev, _ := entity.Profile("dev")
+	dev, _ := policy.Profile("dev")
 	fx := &fixture{
 		node: &fakeNode{}, metrics: prometheus.NewRegistry(), requests: ratelimit.NewRequests(), log: &syncBuffer{}, key: key,
 		served: make(chan error, 1), policy: dev, clock: time.Now(),
@@ -188,7 +189,7 @@ func prepare(tb testing.TB, change func(*Config)) *fixture {
 	return fx
 }
 
-func (fx *fixture) policyOf(entity.Tenant) *entity.Policy {
+func (fx *fixture) policyOf(entity.Tenant) *policy.Policy {
 	fx.mu.Lock()
 	defer fx.mu.Unlock()
 	p := fx.policy

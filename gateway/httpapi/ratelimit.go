@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 	"kith/gateway/ratelimit"
 )
 
@@ -28,7 +29,7 @@ func (s *Server) withRateLimit(next handlerFunc) handlerFunc {
 
 // take counts a request, or returns how long it has to wait. A token that was refused costs its user
 // nothing more, because they have no way to stop whoever has it. Nor does a link.
-func (s *Server) take(x *exchange, p *entity.Policy) time.Duration {
+func (s *Server) take(x *exchange, p *policy.Policy) time.Duration {
 	if x.byLink {
 		return s.requests.TakeForLink(x.caller, x.place.Ref, p, s.now())
 	}

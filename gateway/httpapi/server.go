@@ -19,6 +19,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/invoke"
+	"kith/actors/policy"
 	"kith/gateway/ratelimit"
 	"kith/internal/legal/processors"
 	"kith/internal/service/files"
@@ -31,7 +32,7 @@ type Deps struct {
 	Handler   Handler                                 // for the services that are not in Desks
 	Tenant    func(name string) (entity.Tenant, bool) // for server keys
 	Tokens    Verifier                                // cached: it is called for every request
-	Policy    func(entity.Tenant) *entity.Policy      // nil for a tenant that is not served
+	Policy    func(entity.Tenant) *policy.Policy      // nil for a tenant that is not served
 	Requests  *ratelimit.Requests                     // shared with WebSocket sessions
 	SignOuts  func(entity.Caller) uint32              // changes each time that a device of the caller's user is signed out
 	Now       func() time.Time                        // for the request limits
@@ -57,7 +58,7 @@ type Server struct {
 	handlers  map[string]Handler
 	tenant    func(name string) (entity.Tenant, bool)
 	tokens    Verifier
-	policy    func(entity.Tenant) *entity.Policy
+	policy    func(entity.Tenant) *policy.Policy
 	requests  *ratelimit.Requests
 	now       func() time.Time
 	log       *slog.Logger

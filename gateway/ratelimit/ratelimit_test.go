@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 )
 
 // oneASecond is a policy with a burst of 3.
-func oneASecond() *entity.Policy {
-	p := &entity.Policy{}
+func oneASecond() *policy.Policy {
+	p := &policy.Policy{}
 	RequestsPerMinute.Set(p, 60)
 	RequestBurst.Set(p, 3)
 	return p
@@ -41,7 +42,7 @@ func TestARateIsKept(t *testing.T) {
 		}
 	}
 	for range 100 {
-		if got := l.Take(User{1, 3}, &entity.Policy{}, start); got != 0 {
+		if got := l.Take(User{1, 3}, &policy.Policy{}, start); got != 0 {
 			t.Fatalf("wait = %v without a limit, want 0", got)
 		}
 	}
@@ -183,8 +184,8 @@ func TestAnExpensiveRequestDelaysTheNext(t *testing.T) {
 			t.Errorf("after %d rows and %d bytes: wait = %v, want %v", c.rows, c.bytes, got, c.wait)
 		}
 	}
-	l.Charge(User{1, 2}, &entity.Policy{}, entity.Result{Rows: 1 << 40}, now)
-	if got := l.Take(User{1, 2}, &entity.Policy{}, start); got != 0 {
+	l.Charge(User{1, 2}, &policy.Policy{}, entity.Result{Rows: 1 << 40}, now)
+	if got := l.Take(User{1, 2}, &policy.Policy{}, start); got != 0 {
 		t.Errorf("wait = %v without a limit, want 0", got)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 )
 
 // maxBuckets bounds the number of users whose rate is stored. 32,768 take about 3 MB. A
@@ -69,7 +70,7 @@ func LinksOf(c entity.Caller) User { return asDevice(c, "file links") }
 
 // TakeForLink is Take for somebody who has a link to a file. The links to one file get half of what all links of their
 // maker may use, so whoever has one cannot stop the others.
-func (r *Requests) TakeForLink(maker entity.Caller, file string, p *entity.Policy, now time.Time) (wait time.Duration) {
+func (r *Requests) TakeForLink(maker entity.Caller, file string, p *policy.Policy, now time.Time) (wait time.Duration) {
 	all := LinksOf(maker)
 	rate := rateOf(all, p)
 	if wait := r.files.Take(asDevice(maker, "links to "+file), Rate{2 * rate.Each, rate.Burst / 2}, now); wait > 0 {
@@ -118,7 +119,7 @@ func NewRequests() *Requests {
 
 // Take takes one token from a user's bucket. If the bucket is empty, it returns how
 // long it takes until there is a token; otherwise it returns zero.
-func (r *Requests) Take(u User, p *entity.Policy, now time.Time) (wait time.Duration) {
+func (r *Requests) Take(u User, p *policy.Policy, now time.Time) (wait time.Duration) {
 	return r.buckets.Take(u, rateOf(u, p), now)
 }
 
@@ -128,7 +129,7 @@ const lookupBurstMinutes = 3
 var errTooManyLookups = entity.Errorf(entity.Exhausted, "you have looked for many names; wait a few seconds")
 
 // TakeLookup counts a call that tries a username, or refuses it. A server key acts for many people, and has only its own limit.
-func (r *Requests) TakeLookup(c *entity.Call, p *entity.Policy, now func() time.Time) *entity.Error {
+func (r *Requests) TakeLookup(c *entity.Call, p *policy.Policy, now func() time.Time) *entity.Error {
 	if !c.ProbesUsername() || c.Caller.Key() != "" {
 		return nil
 	}
@@ -141,7 +142,7 @@ func (r *Requests) TakeLookup(c *entity.Call, p *entity.Policy, now func() time.
 
 // Charge takes the tokens that a request costs in addition to its first one. Call it after
 // the request has run. The bucket may go into debt, which delays the user's next requests.
-func (r *Requests) Charge(u User, p *entity.Policy, done entity.Result, now func() time.Time) {
+func (r *Requests) Charge(u User, p *policy.Policy, done entity.Result, now func() time.Time) {
 	more := max(done.Rows/rowsPerToken, done.Bytes/bytesPerToken, done.Written/writtenPerToken, done.Effects/effectsPerToken)
 	if done.Took > freeTime {
 		more = max(more, int((done.Took-freeTime)/timePerToken))
@@ -161,13 +162,13 @@ func (r *Requests) ChargeHidden(u User, events int, now time.Time) (wait time.Du
 }
 
 // PerMinute returns how many requests a user or a server key may make; 0: any number.
-func PerMinute(u User, p *entity.Policy) int {
+func PerMinute(u User, p *policy.Policy) int {
 	if u.Number&keyBit != 0 {
 		return keyRequestsPerMinute.Of(p)
 	}
 	return RequestsPerMinute.Of(p)
 }
 
-func rateOf(u User, p *entity.Policy) Rate {
+func rateOf(u User, p *policy.Policy) Rate {
 	return Rate{Per(PerMinute(u, p), time.Minute).Each, RequestBurst.Of(p)}
 }

@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/ratelimit"
 	"kith/gateway/wire"
 )
@@ -336,7 +337,7 @@ func TestFollowingUnderLoad(t *testing.T) {
 func TestSubscriptionsThatShareAQuestionStillCostRequests(t *testing.T) {
 	n := newCardFixture(t)
 	ratelimit.RequestsPerMinute.Set(&n.policy, 60)
-	entity.PolicyKeyOf("request_burst").Set(&n.policy, 5)
+	policy.KeyOf("request_burst").Set(&n.policy, 5)
 	MaxFollowed.Set(&n.policy, 3000)
 	ann := n.signedIn("ann")
 	for i := range 900 {
@@ -366,7 +367,7 @@ func BenchmarkLeavingWhileWaiting(b *testing.B) {
 func TestConnectingAgainAndAgainIsRefused(t *testing.T) {
 	n := newCardFixture(t)
 	ratelimit.RequestsPerMinute.Set(&n.policy, 60)
-	entity.PolicyKeyOf("request_burst").Set(&n.policy, 20)
+	policy.KeyOf("request_burst").Set(&n.policy, 20)
 	for i := range 21 {
 		fc := n.signedIn("ann")
 		if admitted := fc.session.state == connected; admitted != (i < 20) {

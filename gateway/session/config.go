@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 	"kith/gateway/auth"
 	"kith/gateway/ratelimit"
 )
@@ -32,7 +33,7 @@ type Backend interface {
 	// to the hub.
 	Published() uint64
 	// Policy returns the policy of a tenant, or nil if there is no such tenant.
-	Policy(t entity.Tenant) *entity.Policy
+	Policy(t entity.Tenant) *policy.Policy
 }
 
 // A Verifier checks a token, and returns its caller and how long it is valid.

@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/auth"
 	"kith/gateway/ratelimit"
 	"kith/gateway/wire"
@@ -57,12 +58,12 @@ func (s *Session) connect(cmd *protocol.Command) {
 		s.refuse(cmd.Id, refusal)
 		return
 	}
-	policy := s.hub.backend.Policy(caller.Tenant)
-	if policy == nil {
+	pol := s.hub.backend.Policy(caller.Tenant)
+	if pol == nil {
 		s.refuse(cmd.Id, entity.Errorf(entity.Unauthorized, "the token's tenant does not exist on this server"))
 		return
 	}
-	if s.hub.Requests.Take(ratelimit.ConnectsOf(caller), policy, s.hub.Now()) > 0 {
+	if s.hub.Requests.Take(ratelimit.ConnectsOf(caller), pol, s.hub.Now()) > 0 {
 		s.refuse(cmd.Id, entity.Errorf(entity.Exhausted, "you connect too often; try again in a few seconds"))
 		return
 	}
@@ -75,7 +76,7 @@ func (s *Session) connect(cmd *protocol.Command) {
 		Session: s, command: cmd.Id, token: lease.Expires, sent: req.Subs,
 	}
 	s.keyStatus.Store(lease.KeyStatus)
-	if !s.identify(caller, policy, dialect) {
+	if !s.identify(caller, pol, dialect) {
 		return
 	}
 	s.connectDevice(lease, device, a.onRegistered)
@@ -110,11 +111,11 @@ func (s *Session) begin() bool {
 }
 
 // identify sets the caller of the session.
-func (s *Session) identify(caller entity.Caller, policy *entity.Policy, dialect wire.Dialect) bool {
+func (s *Session) identify(caller entity.Caller, pol *policy.Policy, dialect wire.Dialect) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.caller, s.policy, s.dialect = caller, policy, dialect
-	s.out.budget = OutQueueBytes.Of(policy)
+	s.caller, s.policy, s.dialect = caller, pol, dialect
+	s.out.budget = OutQueueBytes.Of(pol)
 	return s.state == connecting
 }
 

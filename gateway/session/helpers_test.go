@@ -17,6 +17,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/auth"
 	"kith/gateway/wire"
 )
@@ -27,7 +28,7 @@ type fixture struct {
 	t      testing.TB
 	hub    *Hub
 	now    time.Time
-	policy entity.Policy
+	policy policy.Policy
 	logs   map[entity.Ref]*eventLog
 	work   []func()       // pending work of the backend, in order
 	calls  []*entity.Call // without those about presence
@@ -53,7 +54,7 @@ type eventLog struct {
 
 func newFixture(t testing.TB, configure ...func(*Config)) *fixture {
 	fx := &fixture{t: t, now: time.UnixMilli(1_700_000_000_000), logs: map[entity.Ref]*eventLog{}}
-	fx.policy, _ = entity.Profile("dev")
+	fx.policy, _ = policy.Profile("dev")
 	fx.reply = func(*entity.Call) entity.Result { return entity.Result{Reply: &pb.SendResponse{Seq: 1}} }
 	registry, err := entity.New(feature.All...)
 	if err != nil {
@@ -88,7 +89,7 @@ func caller(t entity.Tenant, user, device string) entity.Caller {
 	return entity.UserCaller(t, user, device)
 }
 
-func (fx *fixture) Policy(t entity.Tenant) *entity.Policy {
+func (fx *fixture) Policy(t entity.Tenant) *policy.Policy {
 	if t > 2 {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/centrifugal/protocol"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 	"kith/gateway/auth"
 	"kith/gateway/wire"
 )
@@ -47,7 +48,7 @@ type Session struct {
 	id      clientID
 
 	caller entity.Caller // does not change once the state is connecting
-	policy *entity.Policy
+	policy *policy.Policy
 	out    queue
 
 	own      channel          // the user's own log

@@ -22,6 +22,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/auth"
 	"kith/gateway/session"
 	"kith/gateway/wire"
@@ -33,7 +34,7 @@ type fixture struct {
 	hub     *session.Hub
 	server  *Server
 	metrics *prometheus.Registry
-	policy  entity.Policy
+	policy  policy.Policy
 	shift   atomic.Int64 // added to the clock, in nanoseconds
 	fuse    panicTrigger // for panics when the clock is read
 	ended   chan error   // what Run returned
@@ -54,7 +55,7 @@ func newFixture(t testing.TB, configure ...func(*Config)) *fixture {
 		t: t, metrics: prometheus.NewRegistry(), turns: make(chan func(), 1<<16),
 		logs: map[entity.Ref]*eventLog{}, ended: make(chan error, 1),
 	}
-	fx.policy, _ = entity.Profile("dev")
+	fx.policy, _ = policy.Profile("dev")
 	registry, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)
@@ -123,7 +124,7 @@ func (fx *fixture) Verify(token string) (entity.Caller, auth.Lease, *entity.Erro
 	return c, auth.Lease{Expires: fx.now().Add(time.Hour)}, nil
 }
 
-func (fx *fixture) Policy(entity.Tenant) *entity.Policy { return &fx.policy }
+func (fx *fixture) Policy(entity.Tenant) *policy.Policy { return &fx.policy }
 
 func (fx *fixture) Submit(c *entity.Call, done func(entity.Result)) {
 	fx.turns <- func() {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"kith/actors/cluster"
-	"kith/actors/entity"
 	"kith/actors/host"
+	"kith/actors/policy"
 	"kith/gateway/certs"
 	"kith/gateway/httpapi"
 	"kith/internal/legal/processors"
@@ -172,7 +172,7 @@ type Tenant struct {
 	// can reach the server.
 	Profile string `toml:"profile"`
 	// Policy has the settings of the profile, which can be changed one by one.
-	Policy entity.Policy `toml:"policy"`
+	Policy policy.Policy `toml:"policy"`
 	// Accounts says who knows the users: "own" if your app signs their tokens, "kith" if people sign up
 	// and in here, as the section sign_in says. Default: "own", but "kith" with `kith dev`.
 	Accounts string `toml:"accounts"`
@@ -228,12 +228,12 @@ type KeyFiles struct {
 
 // Default returns the default configuration.
 func Default() Config {
-	policy, _ := entity.Profile(DemoProfile) // A built-in one.
+	pol, _ := policy.Profile(DemoProfile) // A built-in one.
 	return Config{
 		DataDir: "data",
 		Listen:  Listen{WS: "127.0.0.1:8000", Internal: "127.0.0.1:8002"},
 		Storage: Storage{CacheBytes: 256 << 20, MemTableBytes: 64 << 20, MinFreeBytes: 1 << 30, PurgeEvery: 24 * time.Hour},
-		Tenants: map[string]Tenant{demoTenant: {Profile: DemoProfile, Policy: policy}},
+		Tenants: map[string]Tenant{demoTenant: {Profile: DemoProfile, Policy: pol}},
 
 		Web:                      true,
 		Docs:                     true,

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"kith/actors/cluster"
-	"kith/actors/entity"
+	"kith/actors/policy"
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
@@ -34,7 +34,7 @@ func write(t testing.TB, text string) string {
 }
 
 // value is that of a key of a policy.
-func value(p entity.Policy, key string) any { return entity.PolicyKeyOf(key).Value(&p) }
+func value(p policy.Policy, key string) any { return policy.KeyOf(key).Value(&p) }
 
 func TestWithoutAnythingThereIsADemoTenantOnLoopback(t *testing.T) {
 	c, err := Load(Flags{}, nil)
@@ -42,7 +42,7 @@ func TestWithoutAnythingThereIsADemoTenantOnLoopback(t *testing.T) {
 	if want := Default(); !reflect.DeepEqual(c, want) {
 		t.Errorf("config = %+v\nwant %+v", c, want)
 	}
-	dev, _ := entity.Profile("dev")
+	dev, _ := policy.Profile("dev")
 	if len(c.Tenants) != 1 || !reflect.DeepEqual(c.Tenants["demo"].Policy, dev) {
 		t.Errorf("tenants = %+v, want demo with the profile dev", c.Tenants)
 	}
@@ -108,13 +108,13 @@ profile = "easemob"
 func TestAFileSetsEachKind(t *testing.T) {
 	c, err := Load(Flags{File: write(t, full)}, nil)
 	must(t, err)
-	acme, _ := entity.Profile("chatters")
+	acme, _ := policy.Profile("chatters")
 	for key, value := range map[string]any{
-		"create_users": false, "request_window": 48 * time.Hour, "edit_window": entity.Unlimited, "max_text_utf16": 8192, "out_queue_bytes": 512 << 10,
+		"create_users": false, "request_window": 48 * time.Hour, "edit_window": policy.Unlimited, "max_text_utf16": 8192, "out_queue_bytes": 512 << 10,
 	} {
-		entity.PolicyKeyOf(key).Set(&acme, value)
+		policy.KeyOf(key).Set(&acme, value)
 	}
-	other, _ := entity.Profile("easemob")
+	other, _ := policy.Profile("easemob")
 	want := Config{
 		DataDir: "/var/lib/kith",
 		Listen:  Listen{WS: "127.0.0.1:9000", TCP: "127.0.0.1:9003", HTTP: "[::1]:9001", Internal: ":9002"},
@@ -161,8 +161,8 @@ func TestFlagsOverrideTheEnvironmentAndItTheFile(t *testing.T) {
 	if c.MaxConnections != 7 || !slices.Equal(c.Origins, []string{"https://a.example", "https://b.example"}) {
 		t.Errorf("max_connections = %d, origins = %q", c.MaxConnections, c.Origins)
 	}
-	policy := acme.Policy
-	if value(policy, "max_entities") != 10 || value(policy, "create_users") != true || value(policy, "max_text_utf16") != 8192 || acme.Audience != "kith" {
+	pol := acme.Policy
+	if value(pol, "max_entities") != 10 || value(pol, "create_users") != true || value(pol, "max_text_utf16") != 8192 || acme.Audience != "kith" {
 		t.Errorf("acme = %+v", acme)
 	}
 	if p := c.Tenants["other-one"].Policy.Name; p != "kaliu" {
@@ -374,7 +374,7 @@ func TestEachFieldHasAKindThatCanBeSet(t *testing.T) {
 			f := v.Type().Field(i)
 			tag := f.Tag.Get("toml")
 			switch {
-			case tag == "-", f.Type == reflect.TypeFor[entity.Policy](): // Its keys are no fields.
+			case tag == "-", f.Type == reflect.TypeFor[policy.Policy](): // Its keys are no fields.
 			case tag == "":
 				t.Errorf("%s.%s has no key", v.Type(), f.Name)
 			case isSection(f.Type):

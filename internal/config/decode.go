@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
 	_ "kith/actors/feature" // Features declare the keys of policies.
 	"kith/actors/feature/files"
 	"kith/actors/feature/webhooks"
+	"kith/actors/policy"
 )
 
 // A problem is one thing that is wrong in a configuration.
@@ -46,8 +46,8 @@ func (d *decoder) section(dst reflect.Value, value any, key string) {
 		d.refuse(key, "is a section, not a setting; its settings are %s", strings.Join(keysBelow(dst.Type()), ", "))
 		return
 	}
-	if policy, ok := dst.Addr().Interface().(*entity.Policy); ok {
-		d.policy(policy, tree, key)
+	if pol, ok := dst.Addr().Interface().(*policy.Policy); ok {
+		d.policy(pol, tree, key)
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(tree)) {
@@ -80,11 +80,11 @@ func (d *decoder) value(dst reflect.Value, value any, key string) (ok bool) {
 }
 
 // policy sets keys that features and doors have declared.
-func (d *decoder) policy(p *entity.Policy, tree map[string]any, key string) {
+func (d *decoder) policy(p *policy.Policy, tree map[string]any, key string) {
 	for _, name := range slices.Sorted(maps.Keys(tree)) {
-		k := entity.PolicyKeyOf(name)
+		k := policy.KeyOf(name)
 		if k == nil || k.ServerSet {
-			d.unknown(reflect.TypeFor[entity.Policy](), key, name)
+			d.unknown(reflect.TypeFor[policy.Policy](), key, name)
 			continue
 		}
 		if value := reflect.New(reflect.TypeOf(k.Value(p))).Elem(); d.value(value, tree[name], join(key, name)) {
@@ -111,8 +111,8 @@ func (d *decoder) tenants(dst reflect.Value, value any, key string) {
 		var t Tenant
 		settings, _ := tree[name].(map[string]any)
 		if profile, ok := settings["profile"].(string); ok {
-			if t.Policy, ok = entity.Profile(profile); !ok {
-				d.refuse(join(at, "profile"), "is %q; it must be one of %s", profile, strings.Join(entity.ProfileNames(), ", "))
+			if t.Policy, ok = policy.Profile(profile); !ok {
+				d.refuse(join(at, "profile"), "is %q; it must be one of %s", profile, strings.Join(policy.ProfileNames(), ", "))
 			}
 		}
 		d.section(reflect.ValueOf(&t).Elem(), tree[name], at)
@@ -185,7 +185,7 @@ func fieldOf(v reflect.Value, name string) (reflect.Value, bool) {
 // keysBelow lists the keys of a struct.
 func keysBelow(t reflect.Type) []string {
 	var keys []string
-	if t == reflect.TypeFor[entity.Policy]() {
+	if t == reflect.TypeFor[policy.Policy]() {
 		for _, k := range policySettings() {
 			keys = append(keys, k.Name)
 		}
@@ -200,8 +200,8 @@ func keysBelow(t reflect.Type) []string {
 }
 
 // policySettings are the keys of policies that a configuration can set.
-func policySettings() []*entity.PolicyKey {
-	return slices.DeleteFunc(entity.PolicyKeys(), func(k *entity.PolicyKey) bool { return k.ServerSet })
+func policySettings() []*policy.Key {
+	return slices.DeleteFunc(policy.Keys(), func(k *policy.Key) bool { return k.ServerSet })
 }
 
 func isSection(t reflect.Type) bool { return t.Kind() == reflect.Struct }
@@ -323,7 +323,7 @@ func ParseDuration(value any) (time.Duration, bool) {
 		return 0, value == int64(0)
 	}
 	if text == "unlimited" {
-		return entity.Unlimited, true
+		return policy.Unlimited, true
 	}
 	if number, ok := strings.CutSuffix(text, "d"); ok {
 		const day = 24 * time.Hour

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
+	"kith/actors/policy"
 )
 
 // redacted stands for a secret.
@@ -34,9 +34,9 @@ type setting struct {
 // sectionOf lists what a struct of the configuration holds.
 func sectionOf(v reflect.Value, key string) section {
 	s := section{key: key}
-	if policy, ok := v.Interface().(entity.Policy); ok {
+	if pol, ok := v.Interface().(policy.Policy); ok {
 		for _, k := range policySettings() {
-			s.values = append(s.values, setting{name: k.Name, value: reflect.ValueOf(k.Value(&policy))})
+			s.values = append(s.values, setting{name: k.Name, value: reflect.ValueOf(k.Value(&pol))})
 		}
 		return s
 	}
@@ -166,7 +166,7 @@ func withoutSecret(name, value string) string {
 func DurationText(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
-	case d == entity.Unlimited:
+	case d == policy.Unlimited:
 		return "unlimited"
 	case d == 0:
 		return "0s"

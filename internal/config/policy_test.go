@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
+	"kith/actors/policy"
 )
 
 const day = 24 * time.Hour
@@ -38,7 +38,7 @@ below ` + "`[tenants.NAME.policy]`" + ` in the configuration. ` + "`kith config 
 			bounds = strings.TrimSpace(bounds + " " + k.Unit)
 		}
 		values := valueText(k.Name, k.In(""))
-		for _, profile := range entity.ProfileNames() {
+		for _, profile := range policy.ProfileNames() {
 			if k.In(profile) != k.In("") {
 				values += "<br>" + profile + ": " + valueText(k.Name, k.In(profile))
 			}
@@ -67,7 +67,7 @@ func TestProfilesHaveTheNumbersOfTheirProducts(t *testing.T) {
 		key                            string
 		kaliu, baba, easemob, chatters any
 	}{
-		{"revoke_window_direct", 2 * day, 120 * time.Second, 120 * time.Second, entity.Unlimited},
+		{"revoke_window_direct", 2 * day, 120 * time.Second, 120 * time.Second, policy.Unlimited},
 		{"revoke_window_group", 2 * day, 2 * day, 120 * time.Second, 2 * day},
 		{"revoke_direct_by_either", false, false, false, true},
 		{"max_text_bytes", 0, 0, 5120, 0},
@@ -83,7 +83,7 @@ func TestProfilesHaveTheNumbersOfTheirProducts(t *testing.T) {
 		{"requests_per_minute", 1200, 1200, 1200, 1200},
 		{"max_readers_group", 100, 100, 200, 100},
 	} {
-		k := entity.PolicyKeyOf(c.key)
+		k := policy.KeyOf(c.key)
 		for profile, want := range map[string]any{"kaliu": c.kaliu, "baba": c.baba, "easemob": c.easemob, "chatters": c.chatters} {
 			if got := k.In(profile); got != want {
 				t.Errorf("%s is %v in %s, want %v", c.key, got, profile, want)
@@ -99,9 +99,9 @@ func TestPoliciesThatCannotWorkAreRefused(t *testing.T) {
 		want    string // in the error; empty: it is valid
 	}{
 		{"dev", map[string]any{"request_window": 23 * time.Hour}, "request_window is 23h0m0s; it must be from 24h0m0s to 720h0m0s"},
-		{"dev", map[string]any{"request_window": entity.Unlimited}, "request_window is unlimited;"},
+		{"dev", map[string]any{"request_window": policy.Unlimited}, "request_window is unlimited;"},
 		{"dev", map[string]any{"max_channels": 201}, "max_channels is 201; it must be from 1 to 200"},
-		{"dev", map[string]any{"edit_window": entity.Unlimited}, ""},
+		{"dev", map[string]any{"edit_window": policy.Unlimited}, ""},
 		{"dev", map[string]any{"max_text_bytes": 0, "max_text_utf16": 0}, "are both 0"},
 		{"dev", map[string]any{"requests_per_minute": 60}, "request_burst is 0"},
 		{"dev", map[string]any{"pong_timeout": 25 * time.Second}, "pong_timeout is 25s; it must be less than ping_every (25s)"},
@@ -111,16 +111,16 @@ func TestPoliciesThatCannotWorkAreRefused(t *testing.T) {
 		{"dev", map[string]any{"max_group_members": 100_001}, "max_group_members is 100001; it must be from 2 to 100000"},
 		{"kaliu", map[string]any{"revoke_window_group": time.Duration(0)}, ""},
 		{"chatters", map[string]any{"revoke_window_group": 47 * time.Hour}, "promises at least 48h"},
-		{"chatters", map[string]any{"revoke_window_group": entity.Unlimited}, ""},
+		{"chatters", map[string]any{"revoke_window_group": policy.Unlimited}, ""},
 		{"chatters", map[string]any{"revoke_window_direct": 48 * time.Hour}, "at any time"},
 		{"chatters", map[string]any{"revoke_direct_by_either": false}, "either side"},
 		{"easemob", map[string]any{"revoke_window_group": 7 * day}, ""},
 		{"easemob", map[string]any{"revoke_window_direct": 8 * day}, "profile easemob: revoke_window_direct"},
-		{"easemob", map[string]any{"revoke_window_direct": entity.Unlimited}, "profile easemob: revoke_window_direct is unlimited"},
+		{"easemob", map[string]any{"revoke_window_direct": policy.Unlimited}, "profile easemob: revoke_window_direct is unlimited"},
 	} {
-		p, _ := entity.Profile(c.profile)
+		p, _ := policy.Profile(c.profile)
 		for key, value := range c.change {
-			entity.PolicyKeyOf(key).Set(&p, value)
+			policy.KeyOf(key).Set(&p, value)
 		}
 		err := p.Validate()
 		if c.want == "" && err != nil {

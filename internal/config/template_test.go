@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
+	"kith/actors/policy"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write template.toml from the comments and the defaults of the code")
@@ -115,7 +115,7 @@ var plainWords = map[string]bool{"HTTP": true, "TCP": true, "TLS": true, "WS": t
 // section writes a section and those in it. The keys of policies are written by
 // policyTemplate.
 func (w templateWriter) section(of reflect.Type, s section) {
-	if of == reflect.TypeFor[entity.Policy]() {
+	if of == reflect.TypeFor[policy.Policy]() {
 		return
 	}
 	for _, v := range s.values {

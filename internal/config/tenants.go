@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
 	"kith/actors/feature/translations"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/session"
 	"kith/geo"
 	"kith/internal/legal"
@@ -46,8 +46,8 @@ func (c Config) TenantNamed(name string) (string, error) {
 }
 
 // Policies returns the policy of each tenant, with its terms and its map, and its webhook.
-func (c Config) Policies() (map[string]*entity.Policy, map[string]outbound.Webhook, error) {
-	all, hooks := map[string]*entity.Policy{}, map[string]outbound.Webhook{}
+func (c Config) Policies() (map[string]*policy.Policy, map[string]outbound.Webhook, error) {
+	all, hooks := map[string]*policy.Policy{}, map[string]outbound.Webhook{}
 	for name, t := range c.Tenants {
 		terms, err := legal.Load(t.Terms, &t.Policy)
 		if err != nil {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
+	"kith/actors/policy"
 	"kith/gateway/httpapi"
 	"kith/gateway/ratelimit"
 )
@@ -145,7 +145,7 @@ func (c Config) checkTenants(k *checker) {
 	for _, name := range slices.Sorted(maps.Keys(c.Tenants)) {
 		t, key := c.Tenants[name], "tenants."+name
 		if t.Profile == "" {
-			k.refuse("%s.profile is missing; it must be one of %s", key, strings.Join(entity.ProfileNames(), ", "))
+			k.refuse("%s.profile is missing; it must be one of %s", key, strings.Join(policy.ProfileNames(), ", "))
 			continue
 		}
 		if len(t.Audience) > maxAudienceBytes {

@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/internal/export"
 )
 
@@ -54,9 +55,9 @@ func TestACopyDoesNotHideDamageToWhatATribeSaysAboutItself(t *testing.T) {
 // wantDamage writes ann's copy while the rows with a text cannot be read.
 func (s *town) wantDamage(text string) {
 	s.t.Helper()
-	policy, _ := entity.Profile("dev")
+	pol, _ := policy.Profile("dev")
 	err := export.Archive{Who: person("ann"), Language: "en", Source: func(look func(*entity.View)) error {
-		if out := s.reg.WithView(badBlock{s.Rows(), text}, person("ann"), entity.Env{Now: s.Now(), Policy: &policy}, look); out.Err != nil {
+		if out := s.reg.WithView(badBlock{s.Rows(), text}, person("ann"), entity.Env{Now: s.Now(), Policy: &pol}, look); out.Err != nil {
 			return out.Err
 		}
 		return nil

@@ -15,6 +15,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // How long data is stored, as headings of the list.
@@ -37,11 +38,11 @@ type datum struct{ life, title, purpose string }
 
 // Stored returns the list of what the server stores about people, for what and for how long, in
 // Markdown. What is not translated is in English.
-func Stored(language string, policy *entity.Policy) string {
+func Stored(language string, pol *policy.Policy) string {
 	translate := Words(language)
 	var out strings.Builder
 	life, title := "", ""
-	for _, d := range data(policy) {
+	for _, d := range data(pol) {
 		if d.life != life {
 			fmt.Fprintf(&out, "\n\n**%s**\n", d.inWords(translate))
 			life, title = d.life, ""
@@ -82,10 +83,10 @@ var personal = sync.OnceValue(func() (tables []*pb.Table) {
 })
 
 // data returns what these tables store, in the order of the list.
-func data(policy *entity.Policy) []datum {
+func data(pol *policy.Policy) []datum {
 	all := map[datum]bool{}
 	for _, t := range personal() {
-		all[datum{LifeOf(t, policy), TitleOf(t.Export), t.Purpose}] = true
+		all[datum{LifeOf(t, pol), TitleOf(t.Export), t.Purpose}] = true
 	}
 	return slices.SortedFunc(maps.Keys(all), func(a, b datum) int {
 		return cmp.Or(cmp.Compare(rank(a.life), rank(b.life)), cmp.Compare(a.life, b.life), cmp.Compare(a.title, b.title), cmp.Compare(a.purpose, b.purpose))
@@ -102,16 +103,16 @@ func rank(life string) int {
 }
 
 // LifeOf says for how long the rows of a table are kept, in the words that people read.
-func LifeOf(t *pb.Table, policy *entity.Policy) string {
+func LifeOf(t *pb.Table, pol *policy.Policy) string {
 	const day = 24 * time.Hour
 	kept := time.Duration(0)
 	if t.Keep != "" {
-		kept = entity.PolicyKeyOf(t.Keep).Value(policy).(time.Duration)
+		kept = policy.KeyOf(t.Keep).Value(pol).(time.Duration)
 	}
-	switch life := entity.MessageTTL.Of(policy); {
+	switch life := entity.MessageTTL.Of(pol); {
 	case t.Life == pb.Table_FOR_A_TIME:
 		return fmt.Sprintf(forDays, (kept+day-1)/day+1) // Such rows are deleted together, a few hours later.
-	case t.Export == messages && life != entity.Unlimited:
+	case t.Export == messages && life != policy.Unlimited:
 		return fmt.Sprintf(forDays, (life+day-1)/day)
 	case t.Export == messages && t.Keep != "": // That time is for the changes in a log, not for its messages.
 		return withConversation

@@ -26,7 +26,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"kith/actors/entity"
+	"kith/actors/policy"
 )
 
 //go:embed kith words
@@ -44,7 +44,7 @@ const (
 
 // Load returns the terms in a folder, or Kith's own if folder is empty. Policy is that of the
 // tenant: it says how long some data is stored.
-func Load(folder string, policy *entity.Policy) (*entity.Terms, error) {
+func Load(folder string, pol *policy.Policy) (*policy.Terms, error) {
 	files, err := fs.Sub(own, "kith")
 	if folder != "" {
 		files, err = os.DirFS(folder), nil
@@ -52,21 +52,21 @@ func Load(folder string, policy *entity.Policy) (*entity.Terms, error) {
 	if err != nil {
 		return nil, err
 	}
-	terms, err := read(files, policy)
+	terms, err := read(files, pol)
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", folder, err)
 	}
 	return terms, nil
 }
 
-func read(files fs.FS, policy *entity.Policy) (*entity.Terms, error) {
-	var terms entity.Terms
+func read(files fs.FS, pol *policy.Policy) (*policy.Terms, error) {
+	var terms policy.Terms
 	for n := 1; ; n++ {
 		folder := strconv.Itoa(n)
 		if _, err := fs.Stat(files, folder); errors.Is(err, fs.ErrNotExist) {
 			break
 		}
-		version, err := readVersion(files, folder, policy)
+		version, err := readVersion(files, folder, pol)
 		if err != nil {
 			return nil, err
 		}
@@ -81,7 +81,7 @@ func read(files fs.FS, policy *entity.Policy) (*entity.Terms, error) {
 	return &terms, nil
 }
 
-func readVersion(files fs.FS, folder string, policy *entity.Policy) (v entity.TermsVersion, err error) {
+func readVersion(files fs.FS, folder string, pol *policy.Policy) (v policy.TermsVersion, err error) {
 	about, err := fs.ReadFile(files, path.Join(folder, "version.toml"))
 	if err != nil {
 		return v, err
@@ -104,16 +104,16 @@ func readVersion(files fs.FS, folder string, policy *entity.Policy) (v entity.Te
 			return v, err
 		}
 		language := strings.TrimSuffix(path.Base(name), ".md")
-		whole := strings.TrimSpace(strings.ReplaceAll(string(text), "{{stored}}", Stored(language, policy)))
+		whole := strings.TrimSpace(strings.ReplaceAll(string(text), "{{stored}}", Stored(language, pol)))
 		if len(whole) > maxTextBytes || strings.Count(whole, "\n\n") >= maxParagraphs {
 			return v, fmt.Errorf("%s is too long: a text can have %d KiB and %d paragraphs", name, maxTextBytes>>10, maxParagraphs)
 		}
-		v.Texts = append(v.Texts, entity.TermsText{Language: language, Text: whole})
+		v.Texts = append(v.Texts, policy.TermsText{Language: language, Text: whole})
 	}
 	if len(v.Texts) == 0 {
 		return v, fmt.Errorf("%s has no text, such as en.md", folder)
 	}
-	slices.SortStableFunc(v.Texts, func(a, b entity.TermsText) int { // English is for all others.
+	slices.SortStableFunc(v.Texts, func(a, b policy.TermsText) int { // English is for all others.
 		return first(a.Language) - first(b.Language)
 	})
 	return v, nil

@@ -13,10 +13,11 @@ import (
 	"kith/actors/entity"
 	_ "kith/actors/feature" // It declares the policy keys that tables name.
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
-func policy(t *testing.T) *entity.Policy {
-	p, ok := entity.Profile("kaliu")
+func policyFor(t *testing.T) *policy.Policy {
+	p, ok := policy.Profile("kaliu")
 	if !ok {
 		t.Fatal("there is no profile kaliu")
 	}
@@ -24,7 +25,7 @@ func policy(t *testing.T) *entity.Policy {
 }
 
 func TestKithsOwnTermsAreWholeInEachLanguage(t *testing.T) {
-	terms, err := Load("", policy(t))
+	terms, err := Load("", policyFor(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +48,7 @@ func TestEachPurposeIsTranslated(t *testing.T) {
 	for _, language := range []string{"ru", "zh"} {
 		translate := Words(language)
 		missing := map[string]bool{}
-		for _, d := range data(policy(t)) {
+		for _, d := range data(policyFor(t)) {
 			for _, english := range []string{d.title, d.purpose} {
 				if translate(english) == english {
 					missing[english] = true
@@ -66,7 +67,7 @@ func TestEachPurposeIsTranslated(t *testing.T) {
 }
 
 func TestTheListNamesWhatIsStored(t *testing.T) {
-	p := policy(t)
+	p := policyFor(t)
 	entity.RequestWindow.Set(p, 5*24*time.Hour)
 	list := Stored("en", p)
 	for _, want := range []string{
@@ -77,7 +78,7 @@ func TestTheListNamesWhatIsStored(t *testing.T) {
 			t.Errorf("the list has no %q:\n%s", want, list)
 		}
 	}
-	easemob, _ := entity.Profile("easemob")
+	easemob, _ := policy.Profile("easemob")
 	for _, want := range []string{"**For 180 days at most**\n\n- messages: ", "**For 365 days after the last use**\n\n- your devices: "} {
 		if list := Stored("en", &easemob); !strings.Contains(list, want) {
 			t.Errorf("the list of easemob has no %q:\n%s", want, list)
@@ -115,7 +116,7 @@ func TestTheFolderOfAnOperator(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		terms, err := Load(folder, policy(t))
+		terms, err := Load(folder, policyFor(t))
 		switch {
 		case c.want == "" && (err != nil || len(*terms) != 2 || !(*terms)[1].Material || (*terms)[0].Texts[0].Text != "Hallo"):
 			t.Errorf("%s: %v, %v", c.name, terms, err)
@@ -126,11 +127,11 @@ func TestTheFolderOfAnOperator(t *testing.T) {
 }
 
 func TestMessagesThatStayAreNotPromisedToGo(t *testing.T) {
-	policy, _ := entity.Profile("dev")
+	pol, _ := policy.Profile("dev")
 	log := proto.GetExtension((&pb.Log{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table)
-	for life, want := range map[time.Duration]string{entity.Unlimited: "As long as the conversation", 72 * time.Hour: "For 3 days at most"} {
-		if entity.MessageTTL.Set(&policy, life); LifeOf(log, &policy) != want {
-			t.Errorf("messages live %v: %q, want %q", life, LifeOf(log, &policy), want)
+	for life, want := range map[time.Duration]string{policy.Unlimited: "As long as the conversation", 72 * time.Hour: "For 3 days at most"} {
+		if entity.MessageTTL.Set(&pol, life); LifeOf(log, &pol) != want {
+			t.Errorf("messages live %v: %q, want %q", life, LifeOf(log, &pol), want)
 		}
 	}
 }

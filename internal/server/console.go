@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
+	"kith/actors/policy"
 	"kith/gateway/httpapi"
 	"kith/internal/config"
 	"kith/internal/datadir"
@@ -87,7 +87,7 @@ func (n *Node) settings() (all []console.Setting) {
 			s.Value, s.Next = urlPath.ReplaceAllString(s.Value, `$1/…"`), urlPath.ReplaceAllString(s.Next, `$1/…"`)
 		}
 		if ofPolicy {
-			s.About = parts[3] + " " + entity.PolicyKeyOf(parts[3]).About
+			s.About = parts[3] + " " + policy.KeyOf(parts[3]).About
 		}
 		all = append(all, s)
 	}

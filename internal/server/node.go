@@ -27,6 +27,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/host"
+	"kith/actors/policy"
 	"kith/gateway/auth"
 	"kith/gateway/certs"
 	"kith/gateway/httpapi"
@@ -189,7 +190,7 @@ func New(cfg config.Config, log *slog.Logger, clockRight bool) (n *Node, err err
 func keepFilesPrivate() { syscall.Umask(0o077) }
 
 // openHost begins to run calls, and creates the parts that make them.
-func (n *Node) openHost(hub *session.Hub, tenants map[string]*entity.Policy, clockRight bool) (*Node, error) {
+func (n *Node) openHost(hub *session.Hub, tenants map[string]*policy.Policy, clockRight bool) (*Node, error) {
 	registry := n.Host.Registry
 	n.purger = newPurger(n.Config, n.DB, n.purgeBeside, n.Log)
 	n.Erasures = &erasureList{webhooks: n.tenantsServer(), data: n.Config.DataDir, backups: n.BackupDir, db: n.DB, purger: n.purger, log: n.Log}

@@ -19,6 +19,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/host"
+	"kith/actors/policy"
 	"kith/gateway/session"
 	"kith/loadtest"
 	"kith/storage"
@@ -101,10 +102,10 @@ func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, err
 	if s.db, err = storage.Open(store); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(s.dir))
 	}
-	policy, _ := entity.Profile(loadtest.Tenant)
+	pol, _ := policy.Profile(loadtest.Tenant)
 	cfg := host.Config{
 		Registry: registry, Storage: s.db, Clock: s.clock, Log: log, ShortLived: registry.ShortLived,
-		Tenants: map[string]*entity.Policy{loadtest.Tenant: &policy}, Fatal: func(err error) { panic(err) },
+		Tenants: map[string]*policy.Policy{loadtest.Tenant: &pol}, Fatal: func(err error) { panic(err) },
 	}
 	if p.Online > 0 {
 		s.board = &switchboard{wake: make(chan struct{}, 1)}

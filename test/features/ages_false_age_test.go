@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 var reachingActs = []pb.Act{pb.Act_SEND_MESSAGE, pb.Act_INVITE, pb.Act_FOLLOW}
@@ -67,7 +68,7 @@ var grounds = map[string]func(s *server, kim, eve entity.Caller) (via uint64){
 		return group
 	},
 	"guardian": func(s *server, kim, eve entity.Caller) uint64 {
-		policy, _ := entity.Profile("kaliu") // It has guardians.
+		policy, _ := policy.Profile("kaliu") // It has guardians.
 		s.Policy(policy)
 		s.guardBy(eve, kim)
 		return 0

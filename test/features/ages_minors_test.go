@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 func (s *server) born(id, date string) (c entity.Caller, refused bool) {
@@ -18,8 +19,8 @@ func (s *server) born(id, date string) (c entity.Caller, refused bool) {
 
 func withAges(t *testing.T) *server {
 	s := newServer(t)
-	policy, _ := entity.Profile("baba")
-	s.Policy(policy)
+	pol, _ := policy.Profile("baba")
+	s.Policy(pol)
 	return s
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // reports reports an item, and returns the open cases.
@@ -32,8 +33,8 @@ func (g *gallery) makeFriends(a, b entity.Caller) {
 
 // makeMinor makes all people adults but one.
 func (g *gallery) makeMinor(minor entity.Caller) {
-	policy, _ := entity.Profile("baba")
-	g.Policy(policy)
+	pol, _ := policy.Profile("baba")
+	g.Policy(pol)
 	for _, p := range g.people {
 		do[*pb.DeclareAgeResponse](g.server, p, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1990-01-01", Country: "US"})
 	}

@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A gallery is a public, shared album that the second person of a discussion has made.
@@ -208,8 +209,8 @@ func TestWhoHasMadeAnAlbumAndWasBannedSeesOnlyTheirOwnItems(t *testing.T) {
 func TestStrangersDoNotSeeWhatAMinorHasAdded(t *testing.T) {
 	g := newGallery(t, 3)
 	adult, minor := g.add(g.people[1], 1), g.add(g.people[2], 1)
-	policy, _ := entity.Profile("baba")
-	g.Policy(policy)
+	pol, _ := policy.Profile("baba")
+	g.Policy(pol)
 	for _, p := range g.people {
 		do[*pb.DeclareAgeResponse](g.server, p, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1990-01-01", Country: "US"})
 	}

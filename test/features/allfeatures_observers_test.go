@@ -13,6 +13,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/sim"
 	"kith/actors/user"
 )
@@ -180,10 +181,10 @@ func newStreet(t *testing.T) *street {
 	}
 	s.signIn(me, 15550000009)
 	s.Online = func(ref entity.Ref) bool { return ref == me.Ref() }
-	policy, _ := entity.Profile("dev")
-	user.AskAge.Set(&policy, true)
-	policy.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
-	s.Policy(policy)
+	pol, _ := policy.Profile("dev")
+	user.AskAge.Set(&pol, true)
+	pol.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
+	s.Policy(pol)
 	do[*pb.GiveConsentResponse](s.server, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "assistants", Version: 1})
 	name, bio, avatar := "Ann", "sailor", "img/1"
 	do[*pb.ChangeProfileResponse](s.server, me, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name, Bio: &bio, Avatar: &avatar})

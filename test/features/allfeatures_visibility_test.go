@@ -19,6 +19,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/internal/export"
 )
 
@@ -320,13 +321,13 @@ func (s *seeing) askWith(m *entity.Method, user string, req protoreflect.Message
 
 // recover returns what a device receives that was away from the beginning.
 func (s *seeing) recover(user string) string {
-	policy, _ := entity.Profile("dev")
+	pol, _ := policy.Profile("dev")
 	ref := entity.Conversation(1, s.id)
-	if s.reg.Position(s.Rows(), ref, caller(1, user), &policy, 1).Err != nil {
+	if s.reg.Position(s.Rows(), ref, caller(1, user), &pol, 1).Err != nil {
 		return refusal
 	}
 	all := &pb.HistoryResponse{}
-	for _, e := range s.reg.Replay(s.Rows(), ref, caller(1, user), &policy, 0, 1000).Events {
+	for _, e := range s.reg.Replay(s.Rows(), ref, caller(1, user), &pol, 0, 1000).Events {
 		all.Events = append(all.Events, e.Wire())
 	}
 	return words(s.t, all)

@@ -8,15 +8,16 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/sim"
 )
 
 const assistant = entity.AssistantPrefix + "ask"
 
 func (s *server) hire(profile string) {
-	policy, _ := entity.Profile(profile)
-	policy.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
-	s.Policy(policy)
+	pol, _ := policy.Profile(profile)
+	pol.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
+	s.Policy(pol)
 }
 
 // answer writes the first piece of an answer.

@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 const protectingWait = 24 * time.Hour
@@ -24,10 +25,10 @@ func (s *server) isErased(c entity.Caller) bool {
 // beginWaits returns a server on which ann has asked for a copy and for the end of the account.
 func beginWaits(t *testing.T, ahead time.Duration) (*server, entity.Caller) {
 	s, ann := newServer(t), caller(1, "ann")
-	policy, _ := entity.Profile("dev")
-	entity.PolicyKeyOf("account_delete_delay").Set(&policy, protectingWait)
-	entity.PolicyKeyOf("export_delay").Set(&policy, protectingWait)
-	s.Policy(policy)
+	pol, _ := policy.Profile("dev")
+	policy.KeyOf("account_delete_delay").Set(&pol, protectingWait)
+	policy.KeyOf("export_delay").Set(&pol, protectingWait)
+	s.Policy(pol)
 	s.Ahead = ahead
 	do[*pb.ExportResponse](s, ann, "Accounts.Export", &pb.ExportRequest{})
 	do[*pb.DeleteAccountResponse](s, ann, "Accounts.Delete", &pb.DeleteAccountRequest{UserId: "ann"})
@@ -110,9 +111,9 @@ func TestWaitsBeginAgainAfterARestore(t *testing.T) {
 	const month = 30 * 24 * time.Hour
 	leaving, ann := beginWaits(t, 0)
 	idle := newServer(t)
-	policy, _ := entity.Profile("dev")
-	entity.PolicyKeyOf("account_idle_kept").Set(&policy, month)
-	idle.Policy(policy)
+	pol, _ := policy.Profile("dev")
+	policy.KeyOf("account_idle_kept").Set(&pol, month)
+	idle.Policy(pol)
 	idle.callInside(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
 	idle.moveTime(month) // The warning.
 	for name, s := range map[string]*server{"leaving": leaving, "idle": idle} {

@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // reads counts the rows that are looked up.
@@ -32,7 +33,7 @@ func (r *reads) Scan(lower, upper []byte, reverse bool, yield func(key, val []by
 // once, so there are two more reads if there are none.
 func TestAHiddenNumberIsLikeOneThatNobodyHas(t *testing.T) {
 	s := newServer(t)
-	policy, _ := entity.Profile("dev")
+	pol, _ := policy.Profile("dev")
 	ann := caller(1, "ann")
 	const nobody, quiet, blocks, open = 4915100000000, 4915100000001, 4915100000002, 4915100000003
 	for user, number := range map[string]uint64{"quiet": quiet, "blocks": blocks, "open": open} {
@@ -46,7 +47,7 @@ func TestAHiddenNumberIsLikeOneThatNobodyHas(t *testing.T) {
 	do[*pb.BlockResponse](s, caller(1, "blocks"), "Privacy.Block", &pb.BlockRequest{UserId: "ann"})
 	do[*pb.GiveConsentResponse](s, ann, "Consents.Give", &pb.GiveConsentRequest{Purpose: "contacts", Version: 1})
 
-	turn := entity.Env{Now: time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC), Policy: &policy}
+	turn := entity.Env{Now: time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC), Policy: &pol}
 	find := func(number uint64) (reply proto.Message, rows int) {
 		call, _ := s.reg.NewCall(s.reg.ByName("Contacts.Import"), ann, &pb.ImportContactsRequest{
 			Contacts: []*pb.PhoneContact{{PhoneNumber: fmt.Sprint("+", number), FirstName: "x"}},

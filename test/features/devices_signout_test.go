@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A badge is a token of a device, issued in a certain second.
@@ -55,8 +56,8 @@ func (s *signingOut) connect(b badge) *entity.Error {
 // are never accepted, and devices that were not signed out stay signed in.
 func TestTokensOfBeforeASigningOutAreDead(t *testing.T) {
 	s := &signingOut{server: newServer(t), now: 1_767_225_600}
-	policy, _ := entity.Profile("bench")
-	s.Policy(policy)
+	pol, _ := policy.Profile("bench")
+	s.Policy(pol)
 	random := rand.New(rand.NewPCG(1, 2))
 	var all []badge
 	for range 3000 {

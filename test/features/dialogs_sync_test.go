@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // groups creates groups that alice owns.
@@ -72,16 +73,16 @@ func TestAListOfManyDialogsIsWholeAndInOrder(t *testing.T) {
 		}
 	}
 	check("one part", 1, &pb.ListDialogsRequest{Limit: 70})
-	policy, _ := entity.Profile("dev")
-	entity.QueryAsks.Set(&policy, 200) // Enough to order 130 dialogs and to show 70.
-	s.Policy(policy)
+	pol, _ := policy.Profile("dev")
+	entity.QueryAsks.Set(&pol, 200) // Enough to order 130 dialogs and to show 70.
+	s.Policy(pol)
 	check("few questions", 5, &pb.ListDialogsRequest{Limit: 70, Totals: true})
-	entity.PageItems.Set(&policy, 1000)
-	s.Policy(policy)
+	entity.PageItems.Set(&pol, 1000)
+	s.Policy(pol)
 	check("pages larger than the questions", 5, &pb.ListDialogsRequest{})
-	policy, _ = entity.Profile("dev")
-	entity.StepReads.Set(&policy, 2000)
-	s.Policy(policy)
+	pol, _ = policy.Profile("dev")
+	entity.StepReads.Set(&pol, 2000)
+	s.Policy(pol)
 	check("few reads", 1, &pb.ListDialogsRequest{})
 }
 
@@ -89,10 +90,10 @@ func TestASyncOfManyDialogsTellsEachOnce(t *testing.T) {
 	s := newServer(t)
 	alice := caller(1, "alice")
 	all := s.groups(alice, 1100)
-	policy, _ := entity.Profile("dev")
-	entity.QueryAsks.Set(&policy, 200)
-	entity.StepReads.Set(&policy, 2000)
-	s.Policy(policy)
+	pol, _ := policy.Profile("dev")
+	entity.QueryAsks.Set(&pol, 200)
+	entity.StepReads.Set(&pol, 2000)
+	s.Policy(pol)
 	got, token, pages := s.syncs(alice, "", &pb.SyncRequest{})
 	if len(got) != len(all) || pages < 11 {
 		t.Errorf("the first sync has %d dialogs in %d pages, want %d in 11", len(got), pages, len(all))
@@ -206,9 +207,9 @@ func TestASyncDoesNotSkipWhatItCouldNotRead(t *testing.T) {
 	ab := s.openDirect(alice, bob)
 	token := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{}).Token
 	s.send(bob, ab, "hello")
-	policy, _ := entity.Profile("dev")
+	pol, _ := policy.Profile("dev")
 	call, _ := s.reg.NewCall(s.reg.ByName("Dialogs.Sync"), alice, &pb.SyncRequest{Token: token})
-	out := s.reg.Query(hiccup{s.Rows(), entity.Conversation(1, ab)}, call, entity.Env{Now: s.Now(), Policy: &policy, Incarnation: 1})
+	out := s.reg.Query(hiccup{s.Rows(), entity.Conversation(1, ab)}, call, entity.Env{Now: s.Now(), Policy: &pol, Incarnation: 1})
 	first, _ := out.Reply.(*pb.SyncResponse)
 	next := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{Token: first.GetToken()})
 	if len(first.GetDialogs())+len(next.Dialogs) == 0 {
@@ -232,9 +233,9 @@ func TestNoClientCanCountCommits(t *testing.T) {
 	if !sync(caller(1, "bob"), first).Reset_ {
 		t.Error("her token works for him")
 	}
-	policy, _ := entity.Profile("dev")
+	pol, _ := policy.Profile("dev")
 	epoch := func() string {
-		return s.reg.Position(s.Rows(), entity.Conversation(1, s.openGroup(alice)), alice, &policy, 1<<60).Epoch
+		return s.reg.Position(s.Rows(), entity.Conversation(1, s.openGroup(alice)), alice, &pol, 1<<60).Epoch
 	}
 	if a, b := epoch(), epoch(); alike(a, b) {
 		t.Errorf("two groups, one made after the other, have the epochs %s and %s", a, b)

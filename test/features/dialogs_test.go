@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A tally counts how often rows are looked up, however many are found.
@@ -46,9 +47,9 @@ func TestAListLooksAtADirectOnce(t *testing.T) {
 	if refused != nil {
 		t.Fatal(refused)
 	}
-	policy, _ := entity.Profile("dev")
+	pol, _ := policy.Profile("dev")
 	rows := tally{Reader: s.Rows()}
-	out := s.reg.Query(&rows, call, entity.Env{Now: time.Now(), Policy: &policy})
+	out := s.reg.Query(&rows, call, entity.Env{Now: time.Now(), Policy: &pol})
 	if list, ok := out.Reply.(*pb.ListDialogsResponse); !ok || len(list.Dialogs) != dialogs || list.Totals.Unread != 3*dialogs {
 		t.Fatalf("the list is %v (%v), want %d dialogs with three unread messages each", out.Reply, out.Err, dialogs)
 	}
@@ -67,14 +68,14 @@ func TestPagesNameEverybodyWithinTheirBounds(t *testing.T) {
 	for i := range dialogs {
 		do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: fmt.Sprint("friend", i)})
 	}
-	policy, _ := entity.Profile("dev")
-	entity.PolicyKeyOf("query_asks").Set(&policy, 200) // The minimum.
+	pol, _ := policy.Profile("dev")
+	policy.KeyOf("query_asks").Set(&pol, 200) // The minimum.
 	ask := func(method string, req entity.Message) proto.Message {
 		call, refused := s.reg.NewCall(s.reg.ByName(method), ann, req)
 		if refused != nil {
 			t.Fatal(refused)
 		}
-		out := s.reg.Query(s.Rows(), call, entity.Env{Now: time.Now(), Policy: &policy})
+		out := s.reg.Query(s.Rows(), call, entity.Env{Now: time.Now(), Policy: &pol})
 		if out.Err != nil {
 			t.Fatalf("%s: %v", method, out.Err)
 		}

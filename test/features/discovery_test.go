@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 func (s *server) listsPage(id, name string) entity.Caller {
@@ -25,8 +26,8 @@ func TestWhereDiscoveryIsOffNothingIsFoundOrFiledOrAskedFor(t *testing.T) {
 	s := newServer(t)
 	me := s.listsPage("reader", "Canary")
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
-	policy, _ := entity.Profile("easemob")
-	s.Policy(policy)
+	pol, _ := policy.Profile("easemob")
+	s.Policy(pol)
 	for method, req := range map[string]entity.Message{"Discovery.Find": &pb.DiscoverRequest{}, "Discovery.Recommend": &pb.RecommendRequest{}} {
 		if _, refused := s.try(me, method, req); refused == nil || refused.Code != entity.Unsupported {
 			t.Errorf("%s is refused with %v", method, refused)

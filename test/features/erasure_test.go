@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // agreeable answers all questions that go outside of the server.
@@ -145,7 +146,7 @@ func TestTwoErasedPeopleDoNotAnswerEachOtherForEver(t *testing.T) {
 	mum, mia := s.signUp("mum"), s.signUp("mia")
 	s.deleteAccount(mum)
 	s.deleteAccount(mia)
-	policy, _ := entity.Profile("dev")
+	pol, _ := policy.Profile("dev")
 	tells := []*entity.Tell{{From: mum.Ref(), Number: 100, Call: entity.Call{
 		Method: s.reg.ByName("Accounts.ForgetRelative"), To: mia.Ref(), Caller: mum, Req: &pb.ForgetRelativeRequest{User: mum.Number},
 	}}}
@@ -154,7 +155,7 @@ func TestTwoErasedPeopleDoNotAnswerEachOtherForEver(t *testing.T) {
 			t.Fatalf("there were %d tells, want an end", n)
 		}
 		m := entity.NewMemory(tells[0].Call.To, func() (entity.Reader, func()) { return s.Rows(), func() {} })
-		tells = m.Receive(s.reg, tells[0], entity.Env{Now: s.Now(), Policy: &policy}).Tells
+		tells = m.Receive(s.reg, tells[0], entity.Env{Now: s.Now(), Policy: &pol}).Tells
 	}
 }
 

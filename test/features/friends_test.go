@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Five devices send a guess each before the first of them has a reply. The last one is right, but
@@ -17,8 +18,8 @@ func TestGuessesOfSeveralDevicesAtOnceAreLimited(t *testing.T) {
 	do[*pb.SetFriendRulesResponse](s, ann, "Friends.SetRules", &pb.SetFriendRulesRequest{
 		Rule: pb.FriendRules_ANSWER, Questions: []*pb.FriendQuestion{{Question: "Which colour?", Answer: "blue"}},
 	})
-	policy, _ := entity.Profile("dev")
-	turn := entity.Env{Now: time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), Policy: &policy}
+	pol, _ := policy.Profile("dev")
+	turn := entity.Env{Now: time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), Policy: &pol}
 	memory := entity.NewMemory(bob.Ref(), func() (entity.Reader, func()) { return s.Rows(), func() {} })
 	var calls []*entity.Call
 	var answers []entity.Answers

@@ -17,6 +17,7 @@ import (
 	"kith/actors/feature"
 	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/storage"
 )
 
@@ -30,7 +31,7 @@ type multitude struct {
 	db     *storage.DB
 	host   *host.Host
 	tenant entity.Tenant
-	policy *entity.Policy
+	policy *policy.Policy
 
 	mu           sync.Mutex     // guards the fields below
 	joined, left map[uint64]int // number of dialogs that were informed, by conversation
@@ -44,10 +45,10 @@ const patience = 5 * time.Minute
 func newMultitude(t *testing.T) *multitude {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	t.Cleanup(cancel)
-	policy, _ := entity.Profile("dev")
-	entity.PolicyKeyOf("max_acquainted").Set(&policy, *members) // So that one can add all the others.
+	pol, _ := policy.Profile("dev")
+	policy.KeyOf("max_acquainted").Set(&pol, *members) // So that one can add all the others.
 	c := &multitude{
-		T: t, ctx: ctx, policy: &policy,
+		T: t, ctx: ctx, policy: &pol,
 		joined: map[uint64]int{}, left: map[uint64]int{}, news: make(chan struct{}, 1),
 	}
 	var err error
@@ -60,7 +61,7 @@ func newMultitude(t *testing.T) *multitude {
 	}
 	c.host, err = host.Start(host.Config{
 		Registry: c.reg, Storage: c.db, Listener: c, Log: slog.New(slog.DiscardHandler),
-		Tenants: map[string]*entity.Policy{"acme": &policy}, Fatal: fatal, IdleAfter: 10 * time.Second, Resolver: agreeable{},
+		Tenants: map[string]*policy.Policy{"acme": &pol}, Fatal: fatal, IdleAfter: 10 * time.Second, Resolver: agreeable{},
 	})
 	if err != nil {
 		t.Fatal(err)

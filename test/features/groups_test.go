@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // club creates a group that only invited people can join.
@@ -280,12 +281,12 @@ func TestAnAdminInheritsAlthoughTheyHaveBlockedAFounderWhoHasLeft(t *testing.T) 
 // that a Step may read.
 func TestWhoHasLeftCostsNothing(t *testing.T) {
 	s := newServer(t)
-	policy, _ := entity.Profile("dev")
-	entity.StepReads.Set(&policy, 1000)
-	s.Policy(policy)
+	pol, _ := policy.Profile("dev")
+	entity.StepReads.Set(&pol, 1000)
+	s.Policy(pol)
 	alice := caller(1, "alice")
 	team := s.openGroup(alice)
-	for i := range entity.StepReads.Of(&policy) + 1 {
+	for i := range entity.StepReads.Of(&pol) + 1 {
 		guest := caller(1, fmt.Sprint("guest", i))
 		do[*pb.JoinResponse](s, guest, "Groups.Join", &pb.JoinRequest{ConversationId: team})
 		do[*pb.LeaveResponse](s, guest, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})

@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A family has a minor who needs a guardian, and two adults.
@@ -16,8 +17,8 @@ type family struct {
 
 func newFamily(t *testing.T) family {
 	f := family{server: newServer(t)}
-	policy, _ := entity.Profile("kaliu")
-	f.Policy(policy)
+	pol, _ := policy.Profile("kaliu")
+	f.Policy(pol)
 	f.kim, _ = f.born("kim", "2011-06-15")
 	f.mum, _ = f.born("mum", adult)
 	f.ex, _ = f.born("ex", adult)

@@ -12,6 +12,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/sim"
 )
 
@@ -125,17 +126,17 @@ func (s *server) forwardTo(c entity.Caller, from, to uint64, seqs ...uint64) {
 }
 
 func (s *server) limit(key string, value any) {
-	policy, _ := entity.Profile("dev")
-	entity.PolicyKeyOf(key).Set(&policy, value)
-	s.Policy(policy)
+	pol, _ := policy.Profile("dev")
+	policy.KeyOf(key).Set(&pol, value)
+	s.Policy(pol)
 }
 
 func (s *server) limits(keys map[string]any) {
-	policy, _ := entity.Profile("dev")
+	pol, _ := policy.Profile("dev")
 	for key, value := range keys {
-		entity.PolicyKeyOf(key).Set(&policy, value)
+		policy.KeyOf(key).Set(&pol, value)
 	}
-	s.Policy(policy)
+	s.Policy(pol)
 }
 
 // serverCalls makes a call of the server itself, which must succeed.
@@ -244,8 +245,8 @@ func (s *server) joinsAll(talk uint64, users ...string) {
 
 func (s *server) under(key string, value any) {
 	s.t.Helper()
-	p, _ := entity.Profile("dev")
-	entity.PolicyKeyOf(key).Set(&p, value)
+	p, _ := policy.Profile("dev")
+	policy.KeyOf(key).Set(&p, value)
 	s.Policy(p)
 }
 
@@ -287,9 +288,9 @@ func (s *server) picture(c entity.Caller) *pb.Content {
 
 // with sets the profile dev with other values for some keys.
 func (s *server) with(values map[string]any) {
-	p, _ := entity.Profile("dev")
+	p, _ := policy.Profile("dev")
 	for key, value := range values {
-		entity.PolicyKeyOf(key).Set(&p, value)
+		policy.KeyOf(key).Set(&p, value)
 	}
 	s.Policy(p)
 }

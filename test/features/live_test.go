@@ -14,6 +14,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // canary is a latitude that nothing else has.
@@ -104,7 +105,7 @@ func TestNoPointIsLeftWhenALiveLocationHasEnded(t *testing.T) {
 		"erasure":      func(w *walker) { w.deleteAccount(ann) },
 		"direct block": func(w *walker) { calls(w, ann, "Privacy.Block", &pb.BlockRequest{UserId: "bob"}) },
 		"direct clear": func(w *walker) {
-			chatters, _ := entity.Profile("chatters")
+			chatters, _ := policy.Profile("chatters")
 			w.Policy(chatters)
 			calls(w, bob, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: w.talk})
 		},

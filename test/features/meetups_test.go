@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/wire"
 )
 
@@ -22,10 +23,10 @@ type outing struct {
 
 func newOuting(t *testing.T, members int, req *pb.CreateGatheringRequest) *outing {
 	o := &outing{discussion: newDiscussion(t, members)}
-	policy, _ := entity.Profile("dev")
-	entity.StepWrites.Set(&policy, 1000)
-	entity.StepReads.Set(&policy, 2000)
-	o.Policy(policy)
+	pol, _ := policy.Profile("dev")
+	entity.StepWrites.Set(&pol, 1000)
+	entity.StepReads.Set(&pol, 2000)
+	o.Policy(pol)
 	o.seq = do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.complete(req)).Seq
 	return o
 }

@@ -12,6 +12,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/sim"
 )
 
@@ -21,8 +22,8 @@ import (
 var games = entity.Feature{Name: "games", Parts: []entity.Part{
 	conversation.Content("prize", conversation.ContentRules{}),
 	conversation.Content("dice", conversation.ContentRules{
-		Custom: func(_ *entity.Policy, data string) error { return six(data) },
-		Mark:   func(_ *entity.Policy, e *pb.TextEntity) error { return six(e.Value) },
+		Custom: func(_ *policy.Policy, data string) error { return six(data) },
+		Mark:   func(_ *policy.Policy, e *pb.TextEntity) error { return six(e.Value) },
 	}),
 	entity.After(func(tx *entity.Tx, changed *pb.GroupChanged) error {
 		for _, content := range []*pb.Content{custom("prize", changed.Announcement), marked("prize", changed.Announcement)} {

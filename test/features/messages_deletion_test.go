@@ -8,18 +8,19 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // clearing is the policy under which people can clear a direct conversation.
-var clearing = map[string]any{"revoke_direct_by_either": true, "revoke_window_direct": entity.Unlimited}
+var clearing = map[string]any{"revoke_direct_by_either": true, "revoke_window_direct": policy.Unlimited}
 
 func TestOnlyWhoMayRevokeEveryMessageClearsAConversation(t *testing.T) {
-	for name, policy := range map[string]map[string]any{
-		"only their own":  {"revoke_window_direct": entity.Unlimited},
+	for name, pol := range map[string]map[string]any{
+		"only their own":  {"revoke_window_direct": policy.Unlimited},
 		"only for a time": {"revoke_direct_by_either": true},
 	} {
 		s := newServer(t)
-		s.with(policy)
+		s.with(pol)
 		ann, bob := caller(1, "ann"), caller(1, "bob")
 		chat := s.openDirect(ann, bob)
 		s.send(bob, chat, "mine")
@@ -68,7 +69,7 @@ func TestFormerMembersRevokeTheirOwnMessagesWithTheCopies(t *testing.T) {
 
 func TestClientsLearnWhatTheyCanOffer(t *testing.T) {
 	s := newServer(t)
-	s.with(map[string]any{"edit_window": time.Duration(0), "revoke_window_group": time.Minute, "revoke_window_direct": entity.Unlimited, "revoke_direct_by_either": true})
+	s.with(map[string]any{"edit_window": time.Duration(0), "revoke_window_group": time.Minute, "revoke_window_direct": policy.Unlimited, "revoke_direct_by_either": true})
 	got := do[*pb.MessageLimitsResponse](s, caller(1, "ann"), "Messages.Limits", &pb.MessageLimitsRequest{})
 	if got.EditMs != 0 || got.RevokeGroupMs != 60_000 || got.RevokeDirectMs != -1 || !got.RevokeDirectByEither || !got.ClearDirect || got.Now != s.Now().UnixMilli() {
 		t.Errorf("the limits are %v", got)

@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 	"kith/geo"
 )
@@ -53,9 +54,9 @@ func TestAPlaceThatEndsLeavesNoRowAndMembersAreTold(t *testing.T) {
 			s.try(owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: ann, Role: pb.Role_MEMBER})
 		},
 		"she is a minor": func(s *server, _ uint64) {
-			policy, _ := entity.Profile("dev")
-			user.AskAge.Set(&policy, true)
-			s.Policy(policy)
+			pol, _ := policy.Profile("dev")
+			user.AskAge.Set(&pol, true)
+			s.Policy(pol)
 			s.try(me, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "2009-06-01"})
 		},
 		"she is erased": func(s *server, _ uint64) {

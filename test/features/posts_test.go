@@ -9,6 +9,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/wire"
 )
 
@@ -117,9 +118,9 @@ func TestARunOfHiddenPostsIsPassedInPages(t *testing.T) {
 		do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: pb.TextContent("mine"), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
 	}
 	last, at := s.send(eve, tribe, "for all"), uint64(0)
-	policy, _ := entity.Profile("dev")
+	pol, _ := policy.Profile("dev")
 	for more := true; more; {
-		page := s.reg.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &policy, at, 64)
+		page := s.reg.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &pol, at, 64)
 		if page.Err != nil || page.Through > at+500 {
 			t.Errorf("the page after %d reaches %d (%v)", at, page.Through, page.Err)
 		}
@@ -129,7 +130,7 @@ func TestARunOfHiddenPostsIsPassedInPages(t *testing.T) {
 		t.Errorf("the recovery ends at %d, want %d", at, last)
 	}
 	do[*pb.EditResponse](s, eve, "Messages.Edit", &pb.EditRequest{ConversationId: tribe, Seq: last - 1, Content: pb.TextContent("still mine")})
-	if page := s.reg.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &policy, last, 64); page.Hidden != 1 {
+	if page := s.reg.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &pol, last, 64); page.Hidden != 1 {
 		t.Errorf("the edit of a hidden post counts as %d", page.Hidden)
 	}
 	if page := do[*pb.HistoryResponse](s, bob, "Messages.History", &pb.HistoryRequest{ConversationId: tribe, Where: &pb.HistoryRequest_At{At: 1}}); !page.MoreAfter {

@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // What somebody can do to a person who does not want it.
@@ -106,8 +107,8 @@ func TestAGroupToWhichSomebodyWasAddedCountsWhenTheyWrite(t *testing.T) {
 
 func TestDeletingOrPinningAStrangersMessageAcceptsNoRequest(t *testing.T) {
 	s := newServer(t)
-	policy, _ := entity.Profile("chatters")
-	s.Policy(policy)
+	pol, _ := policy.Profile("chatters")
+	s.Policy(pol)
 	ann, eve := s.signUp("ann"), s.signUp("eve")
 	chat := do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"}).ConversationId
 	seq := s.send(eve, chat, "an insult")

@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 func TestAnExceptionCanBeEndedAfterTheLimitWasLowered(t *testing.T) {
@@ -32,10 +33,10 @@ func TestAMinorIsToldWhyStrangersSeeLess(t *testing.T) {
 func TestARuleWithTenThousandExceptionsIsNoDearerToAsk(t *testing.T) {
 	const most, atOnce = 10_000, 100
 	s := newServer(t)
-	policy, _ := entity.Profile("dev")
-	entity.PolicyKeyOf("max_privacy_exceptions").Set(&policy, most)
-	entity.StepReads.Set(&policy, 2000) // The least, so nothing may read all of them.
-	s.Policy(policy)
+	pol, _ := policy.Profile("dev")
+	policy.KeyOf("max_privacy_exceptions").Set(&pol, most)
+	entity.StepReads.Set(&pol, 2000) // The least, so nothing may read all of them.
+	s.Policy(pol)
 	ann, first, other := s.signUp("ann"), s.signUp("p0"), s.signUp("other")
 	do[*pb.ChangeProfileResponse](s, ann, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: proto.String("Ann"), Bio: proto.String("gardener")})
 	req := &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_BIO, Rule: pb.ExceptPrivacyRequest_REFUSED}

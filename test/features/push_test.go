@@ -13,6 +13,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A pocket is a server on which bob has a phone with a token. It makes the calls that internal/service/push makes.
@@ -24,17 +25,17 @@ type pocket struct {
 	due     []uint64                // users
 	outcome pb.SettlePushRequest_Outcome
 	slowed  uint32
-	rules   entity.Policy
+	rules   policy.Policy
 	rung    int             // notifications with a sound
 	tags    map[string]bool // of all notifications
 }
 
-func newPocket(t *testing.T, policy ...any) *pocket {
+func newPocket(t *testing.T, pol ...any) *pocket {
 	p := &pocket{server: newServer(t), news: map[uint64]*pb.PushNews{}, tags: map[string]bool{}}
-	rules, _ := entity.Profile("dev")
+	rules, _ := policy.Profile("dev")
 	rules.Push.FCM = true
-	for i := 0; i < len(policy); i += 2 {
-		entity.PolicyKeyOf(policy[i].(string)).Set(&rules, policy[i+1])
+	for i := 0; i < len(pol); i += 2 {
+		policy.KeyOf(pol[i].(string)).Set(&rules, pol[i+1])
 	}
 	p.rules = rules
 	p.Policy(rules)

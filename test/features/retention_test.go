@@ -6,9 +6,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/sim"
 )
 
@@ -19,8 +19,8 @@ func TestAYear(t *testing.T) {
 	for _, profile := range []string{"kaliu", "baba", "easemob", "chatters"} {
 		t.Run(profile, func(t *testing.T) {
 			t.Parallel()
-			policy, _ := entity.Profile(profile)
-			soak := sim.Soak{Seed: *seed, Policy: policy, PerDay: perDay, Census: []int{days}}
+			pol, _ := policy.Profile(profile)
+			soak := sim.Soak{Seed: *seed, Policy: pol, PerDay: perDay, Census: []int{days}}
 			if _, _, err := soak.Run(feature.All...); err != nil {
 				t.Fatal(err)
 			}
@@ -31,9 +31,9 @@ func TestAYear(t *testing.T) {
 // The host sweeps all entities of a tenant when this number changes. accounts/idle_policy.txt shows what the sweep does.
 func TestANewLimitForIdleAccountsCausesASweep(t *testing.T) {
 	reg := newServer(t).reg
-	policy, _ := entity.Profile("dev")
-	before := reg.RetentionHash(&policy)
-	if entity.PolicyKeyOf("account_idle_kept").Set(&policy, 1000*time.Hour); reg.RetentionHash(&policy) == before {
+	pol, _ := policy.Profile("dev")
+	before := reg.RetentionHash(&pol)
+	if policy.KeyOf("account_idle_kept").Set(&pol, 1000*time.Hour); reg.RetentionHash(&pol) == before {
 		t.Error("people who never connect again would keep their accounts")
 	}
 }

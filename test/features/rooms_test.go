@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/sim"
 )
 
@@ -47,8 +48,8 @@ func (s *server) ownRooms(c entity.Caller) []*pb.GetRoomResponse {
 }
 
 func (s *server) seating(c entity.Caller, room uint64) *entity.RoomAccess {
-	policy, _ := entity.Profile("dev")
-	return s.reg.Position(s.Rows(), entity.Conversation(1, room), c, &policy, 1).RoomAccess
+	pol, _ := policy.Profile("dev")
+	return s.reg.Position(s.Rows(), entity.Conversation(1, room), c, &pol, 1).RoomAccess
 }
 
 func (s *server) seenInRoom(c entity.Caller, room uint64) string {

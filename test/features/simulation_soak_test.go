@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"kith/actors/entity"
 	"kith/actors/feature"
+	"kith/actors/policy"
 	"kith/actors/sim"
 )
 
@@ -46,11 +46,11 @@ var kept = map[string]string{
 // TestSoak simulates four months of a town. When all windows of the policy have passed once,
 // the stored data must no longer grow, except for what people keep.
 func TestSoak(t *testing.T) {
-	policy, _ := entity.Profile("kaliu")
+	pol, _ := policy.Profile("kaliu")
 	for name, keep := range map[string]time.Duration{"messages are kept for good": 0, "messages are kept for a day": 24 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			soak := sim.Soak{
-				Seed: *seed, Policy: policy, PerDay: *perDay, Keep: uint32(keep.Seconds()),
+				Seed: *seed, Policy: pol, PerDay: *perDay, Keep: uint32(keep.Seconds()),
 				Census: []int{month, 2 * month, 3 * month, 4 * month},
 			}
 			all, tally, err := soak.Run(feature.All...)

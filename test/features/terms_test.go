@@ -8,27 +8,28 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // withTerms returns a server whose terms change an hour and two hours after its start. Only the
 // second change is material.
 func withTerms(t *testing.T) *server {
 	s := newServer(t)
-	policy, _ := entity.Profile("chatters")
-	entity.PolicyKeyOf("accept_terms").Set(&policy, true)
+	pol, _ := policy.Profile("chatters")
+	policy.KeyOf("accept_terms").Set(&pol, true)
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	in := func(texts ...string) (all []entity.TermsText) {
+	in := func(texts ...string) (all []policy.TermsText) {
 		for i, text := range texts {
-			all = append(all, entity.TermsText{Language: []string{"en", "ru"}[i], Text: text})
+			all = append(all, policy.TermsText{Language: []string{"en", "ru"}[i], Text: text})
 		}
 		return all
 	}
-	policy.Terms = &entity.Terms{
+	pol.Terms = &policy.Terms{
 		{Number: 1, From: begin, Texts: in("Hello\n\nWe store names.\n\nBye", "Привет")},
 		{Number: 2, From: begin.Add(time.Hour), Texts: in("Hello!\n\nWe store names.\n\nBye")},
 		{Number: 3, From: begin.Add(2 * time.Hour), Material: true, Texts: in("Hello!\n\nWe store names.\n\nWe store pictures.")},
 	}
-	s.Policy(policy)
+	s.Policy(pol)
 	return s
 }
 

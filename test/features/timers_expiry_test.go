@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 func TestChangesBetweenMessagesDoNotKeepThemFromExpiring(t *testing.T) {
@@ -43,14 +44,14 @@ func TestWhoWasAwayWhileMessagesExpiredRecovers(t *testing.T) {
 	s.after(2 * time.Hour)
 	s.send(ann, team, "alive")
 
-	policy, _ := entity.Profile("dev")
-	if p := s.reg.Position(s.Rows(), ref, ann, &policy, 1); heard+1 < p.Floor {
+	pol, _ := policy.Profile("dev")
+	if p := s.reg.Position(s.Rows(), ref, ann, &pol, 1); heard+1 < p.Floor {
 		t.Errorf("a device that has received seq %d cannot recover: the floor is %d", heard, p.Floor)
 	}
 	for limit := 1; limit < 8; limit++ {
 		var got []string
 		for at, more := heard, true; more; {
-			page := s.reg.Replay(s.Rows(), ref, ann, &policy, at, limit)
+			page := s.reg.Replay(s.Rows(), ref, ann, &pol, at, limit)
 			if page.Err != nil || len(page.Events) > limit {
 				t.Fatalf("%d events after %d: %v", len(page.Events), at, page.Err)
 			}

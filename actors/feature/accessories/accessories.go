@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -25,10 +26,10 @@ var Feature = entity.Feature{Name: "accessories", Parts: []entity.Part{
 }}
 
 var (
-	maxPaired = entity.NewInt("accessories", 20, entity.Setting[int]{Unit: "accessories", Min: 1, Max: 100,
+	maxPaired = policy.NewInt("accessories", 20, policy.Setting[int]{Unit: "accessories", Min: 1, Max: 100,
 		About: "bounds the accessories that somebody has paired."})
 	// This key is used by the table AccessoryEntry.
-	_ = entity.NewDuration("accessory_log_life", 180*day, entity.Setting[time.Duration]{Min: day, Max: 365 * day,
+	_ = policy.NewDuration("accessory_log_life", 180*day, policy.Setting[time.Duration]{Min: day, Max: 365 * day,
 		About: "is how long people can see what was done with their accessories."})
 )
 

@@ -16,6 +16,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -58,15 +59,15 @@ var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 const day = 24 * time.Hour
 
 var (
-	deleteDelay = entity.NewDuration("account_delete_delay", 0, entity.Setting[time.Duration]{Min: 0, Max: 90 * day,
+	deleteDelay = policy.NewDuration("account_delete_delay", 0, policy.Setting[time.Duration]{Min: 0, Max: 90 * day,
 		About: "is how long people can take back that they have deleted their account. Meanwhile they cannot use it. 0: it is erased at once. Some laws and app stores expect a way back; 15 d is usual.",
 		Check: checkDeleteDelay})
-	idKept = entity.NewDuration("account_id_kept", 30*day, entity.Setting[time.Duration]{Min: day, Max: 3660 * day,
+	idKept = policy.NewDuration("account_id_kept", 30*day, policy.Setting[time.Duration]{Min: day, Max: 3660 * day,
 		About: "is how long nobody can use the user id of an erased person. 30 d: what was still on its way to them is dropped. " +
 			"Whoever gets the id afterwards is a stranger to everybody, and stays blocked by those who had blocked it."})
 )
 
-func checkDeleteDelay(p *entity.Policy, delay time.Duration) error {
+func checkDeleteDelay(p *policy.Policy, delay time.Duration) error {
 	if p.Name == "chatters" && delay != 0 {
 		return errors.New("profile chatters promises that a deleted account cannot be restored: account_delete_delay must be 0s")
 	}

@@ -6,17 +6,18 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 var (
-	exportDelay = entity.NewDuration("export_delay", day, entity.Setting[time.Duration]{Min: 0, Max: 7 * day,
+	exportDelay = policy.NewDuration("export_delay", day, policy.Setting[time.Duration]{Min: 0, Max: 7 * day,
 		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
 		About:    "is how long people wait for a copy of their data. 24 h, as in Telegram: until then they can stop it on any device, if somebody else has asked for it with a stolen one. Only dev and bench allow less than an hour.",
 		Check:    checkExportDelay})
-	exportWindow = entity.NewDuration("export_window", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
+	exportWindow = policy.NewDuration("export_window", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
 		About: "is how long the copy can then be downloaded. 7 d: long enough to get to a computer."})
-	exportAgain = entity.NewDuration("export_again", day, entity.Setting[time.Duration]{Min: 0, Max: 30 * day,
+	exportAgain = policy.NewDuration("export_again", day, policy.Setting[time.Duration]{Min: 0, Max: 30 * day,
 		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
 		About:    "is how long after a request for a copy people can make the next one, also if they have stopped it. 24 h: all their devices are told each time."})
 )
@@ -24,7 +25,7 @@ var (
 // minDelay is the shortest export_delay with which somebody can still notice a stranger.
 const minDelay = time.Hour
 
-func checkExportDelay(p *entity.Policy, delay time.Duration) error {
+func checkExportDelay(p *policy.Policy, delay time.Duration) error {
 	if delay < minDelay && p.Name != "dev" && p.Name != "bench" {
 		return fmt.Errorf("export_delay is %s; it must be at least %s, except in the profile dev", delay, minDelay)
 	}

@@ -5,10 +5,11 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
-var defaultIdleTTL = entity.NewDuration("account_idle_kept", entity.Unlimited, entity.Setting[time.Duration]{Min: 30 * day, Max: entity.Unlimited,
+var defaultIdleTTL = policy.NewDuration("account_idle_kept", policy.Unlimited, policy.Setting[time.Duration]{Min: 30 * day, Max: policy.Unlimited,
 	Profiles: map[string]time.Duration{"chatters": 183 * day},
 	Promised: map[string][2]time.Duration{"chatters": {183 * day, 730 * day}},
 	About: "is how long an account is kept that nobody uses, unless its owner chooses another time. Then it is deleted as if they had done it. " +
@@ -35,7 +36,7 @@ func get(v *entity.View, _ *pb.GetAccountRequest) (*pb.GetAccountResponse, error
 }
 
 func inDays(life time.Duration) uint32 {
-	if life == entity.Unlimited {
+	if life == policy.Unlimited {
 		return 0
 	}
 	return uint32(life / day)
@@ -94,7 +95,7 @@ func created(tx *entity.Tx, _ *pb.UserCreated) error {
 func touch(tx *entity.Tx, account *pb.Account) {
 	account.UsedAt, account.IdleSince = tx.Now().Truncate(day).UnixMilli(), 0
 	user.Accounts.Put(tx, account)
-	if kept := idleLife(tx, account); kept != entity.Unlimited {
+	if kept := idleLife(tx, account); kept != policy.Unlimited {
 		tx.TellAt(nil, tx.Now().Add(kept-idleNotice), &pb.EndIdleRequest{})
 	} else {
 		tx.CancelTimer(nil, &pb.EndIdleRequest{})
@@ -113,7 +114,7 @@ func applyIdlePolicy(tx *entity.Tx) {
 func endIdle(tx *entity.Tx, req *pb.EndIdleRequest) (*pb.EndIdleResponse, error) {
 	resp, account := &pb.EndIdleResponse{}, user.Accounts.Edit(tx)
 	kept := idleLife(tx, account)
-	if account.CreatedAt == 0 || kept == entity.Unlimited {
+	if account.CreatedAt == 0 || kept == policy.Unlimited {
 		return resp, nil
 	}
 	warnAt, warned := time.UnixMilli(max(account.UsedAt, account.ActedAt)).Add(kept-idleNotice), time.UnixMilli(account.IdleSince)

@@ -4,10 +4,11 @@ import (
 	"golang.org/x/text/language"
 
 	"kith/actors/entity"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
-var byCountry = entity.NewBool("least_age_by_country", false, entity.Setting[bool]{
+var byCountry = policy.NewBool("least_age_by_country", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"baba": true},
 	About: "also asks people where they live, and raises least_age to the age from which that country lets them agree to the use of their data: " +
 		"up to 16 in the European Economic Area, 14 in China and South Korea. The country is not stored. It has no effect on the claim birthdate."})

@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -15,9 +16,9 @@ import (
 const day = 24 * time.Hour
 
 var (
-	reportTTL = entity.NewDuration("age_report_life", 14*day, entity.Setting[time.Duration]{Min: day, Max: 90 * day,
+	reportTTL = policy.NewDuration("age_report_life", 14*day, policy.Setting[time.Duration]{Min: day, Max: 90 * day,
 		About: "is how long a report that somebody is too young waits for your decision, and so how long it can freeze their account. 14 d: enough for a holiday."})
-	reportsToFreeze = entity.NewInt("age_reports_to_freeze", 3, entity.Setting[int]{Unit: "people", Min: 0, Max: maxReporters,
+	reportsToFreeze = policy.NewInt("age_reports_to_freeze", 3, policy.Setting[int]{Unit: "people", Min: 0, Max: maxReporters,
 		About: "is how many of somebody's own friends and contacts have to report them as too young until their account is frozen at once; 0: only you suspend accounts. " +
 			"Reports of strangers never freeze it, and none do a second time or after you have checked the age."})
 )

@@ -8,13 +8,14 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 // Nobody can check who is in a picture, and anybody can make accounts. So a plea is believed at once, but only a few
 // of them: the others wait for a person to decide.
 
-var removalRequestTimeout = entity.NewDuration("plea_wait", 7*24*time.Hour, entity.Setting[time.Duration]{Min: time.Hour, Max: 30 * 24 * time.Hour,
+var removalRequestTimeout = policy.NewDuration("plea_wait", 7*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * 24 * time.Hour,
 	About: "is how long somebody who wants a picture of them removed from an album waits for an answer. 7 d: most people look in once a week."})
 
 const (

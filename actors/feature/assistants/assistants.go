@@ -14,6 +14,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -66,22 +67,22 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 }, SimHints: entity.SimHints{Values: map[string][]string{"assistant": {entity.AssistantPrefix + "ask"}}}}
 
 var (
-	askPurpose     = entity.NewPurpose("assistants", 1, "to send your questions, and what you let an assistant read, to its model", hasAssistants{})
-	improvePurpose = entity.NewPurpose("improve_assistants", 1, "to keep the texts of your questions and of the answers, so that assistants can be improved", hasAssistants{})
+	askPurpose     = policy.NewPurpose("assistants", 1, "to send your questions, and what you let an assistant read, to its model", hasAssistants{})
+	improvePurpose = policy.NewPurpose("improve_assistants", 1, "to keep the texts of your questions and of the answers, so that assistants can be improved", hasAssistants{})
 )
 
-// hasAssistants is the entity.Requirement of having an assistant.
+// hasAssistants is the policy.Requirement of having an assistant.
 type hasAssistants struct{}
 
-func (hasAssistants) Of(g entity.Provider) bool { return len(g.Policy().Assistants) > 0 }
+func (hasAssistants) Of(g policy.Provider) bool { return len(g.Policy().Assistants) > 0 }
 
 var (
-	questionsPerDay = entity.NewInt("assistant_questions_per_day", 50, entity.Setting[int]{Unit: "questions", Min: 1, Max: 1_000_000,
+	questionsPerDay = policy.NewInt("assistant_questions_per_day", 50, policy.Setting[int]{Unit: "questions", Min: 1, Max: 1_000_000,
 		Profiles: map[string]int{"dev": 1000},
 		About:    "bounds how often one person can ask assistants in a day, also through the AI API. 50: each question costs the operator money."})
-	minorQuestionsPerDay = entity.NewInt("assistant_questions_per_day_of_minors", 20, entity.Setting[int]{Unit: "questions", Min: 0, Max: 1_000_000,
+	minorQuestionsPerDay = policy.NewInt("assistant_questions_per_day_of_minors", 20, policy.Setting[int]{Unit: "questions", Min: 0, Max: 1_000_000,
 		About: "is the same for minors, if it is less; 0: they cannot ask."})
-	recordTTL = entity.NewDuration("assistant_record_life", 180*day, entity.Setting[time.Duration]{Min: day, Max: 1094 * day,
+	recordTTL = policy.NewDuration("assistant_record_life", 180*day, policy.Setting[time.Duration]{Min: day, Max: 1094 * day,
 		Profiles: map[string]time.Duration{"baba": 89 * day},
 		About:    "is how long the record of a question to an assistant is kept: when, which model, what kinds of data, how it ended. 180 d; baba promises less than 90 d."})
 )

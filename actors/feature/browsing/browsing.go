@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -24,7 +25,7 @@ var Feature = entity.Feature{Name: "browsing", Parts: []entity.Part{
 	entity.Command(deleteBrowsed),
 }}
 
-var _ = entity.NewDuration("browsing_life", 90*24*time.Hour, entity.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
+var _ = policy.NewDuration("browsing_life", 90*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
 	About: "is how long people find a post or a tribe in the list of what they have looked at. 90 d."})
 
 // Each list is returned whole, so it must fit into a frame.

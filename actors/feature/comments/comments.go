@@ -11,6 +11,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Feature is the comments feature.
@@ -43,7 +44,7 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.Command(recallPage),
 }}
 
-var maxCommentUTF16 = entity.NewInt("max_comment_utf16", 1000, entity.Setting[int]{Unit: "UTF-16 units", Min: 1, Max: 4096,
+var maxCommentUTF16 = policy.NewInt("max_comment_utf16", 1000, policy.Setting[int]{Unit: "UTF-16 units", Min: 1, Max: 4096,
 	About: "bounds the text of a comment. 1,000: whoever has more to say can write a post."})
 
 // deleteBatch is the number of threads or comments that one Step looks at after they have expired.

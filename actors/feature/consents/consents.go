@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -56,8 +57,8 @@ func withdraw(tx *entity.Tx, req *pb.WithdrawConsentRequest) (*pb.WithdrawConsen
 }
 
 // find returns the purpose of a request, if the caller is the user.
-func find(v entity.Viewer, name string) (entity.Purpose, error) {
-	p, ok := entity.PurposeOf(name)
+func find(v entity.Viewer, name string) (policy.Purpose, error) {
+	p, ok := policy.PurposeOf(name)
 	if !ok {
 		return p, entity.Errorf(entity.NotFound, "this server uses no data for %q; Consents.List returns all purposes", name)
 	}
@@ -69,7 +70,7 @@ func list(v *entity.View, _ *pb.ListConsentsRequest) (*pb.ListConsentsResponse, 
 		return nil, err
 	}
 	resp := &pb.ListConsentsResponse{}
-	for _, p := range entity.Purposes() {
+	for _, p := range policy.Purposes() {
 		if !p.Offered(v) && !user.Consented(v, p) { // What they have agreed to, they can withdraw.
 			continue
 		}

@@ -9,6 +9,7 @@ package contacts
 import (
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -42,7 +43,7 @@ var Feature = entity.Feature{Name: "contacts", Parts: []entity.Part{
 	},
 }}
 
-var maxContacts = entity.NewInt("max_contacts", 5000, entity.Setting[int]{Unit: "people", Min: 1, Max: 100_000,
+var maxContacts = policy.NewInt("max_contacts", 5000, policy.Setting[int]{Unit: "people", Min: 1, Max: 100_000,
 	About: "bounds the contacts of a person. 5,000: more than almost any phone has."})
 
 var books = entity.OneRow[pb.ContactBook]()

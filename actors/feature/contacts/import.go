@@ -6,17 +6,18 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 const day = 24 * time.Hour
 
 var (
-	maxLookups = entity.NewInt("max_contact_lookups", 20_000, entity.Setting[int]{Unit: "numbers", Min: 0, Max: 1_000_000,
+	maxLookups = policy.NewInt("max_contact_lookups", 20_000, policy.Setting[int]{Unit: "numbers", Min: 0, Max: 1_000_000,
 		About: "bounds the phone numbers that a person can look for within 10 days, so that nobody can try all of them. 20,000: four full address books."})
-	maxFirstLookups = entity.NewInt("max_first_contact_lookups", 2_000, entity.Setting[int]{Unit: "numbers", Min: 0, Max: 1_000_000,
+	maxFirstLookups = policy.NewInt("max_first_contact_lookups", 2_000, policy.Setting[int]{Unit: "numbers", Min: 0, Max: 1_000_000,
 		About: "is the same limit for the first 7 days of an account, because accounts are created to try numbers. 2,000: more than most address books have."})
-	lookupInterval = entity.NewDuration("contact_search_interval", 12*time.Hour, entity.Setting[time.Duration]{Min: time.Minute, Max: 30 * day,
+	lookupInterval = policy.NewDuration("contact_search_interval", 12*time.Hour, policy.Setting[time.Duration]{Min: time.Minute, Max: 30 * day,
 		About: "is how long after a search for somebody's contacts the next one begins, when one of their devices connects. 12 h: a search takes less than 0.1 ms of CPU time for each contact who is not here."})
 )
 

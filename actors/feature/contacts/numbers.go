@@ -8,11 +8,12 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 // foundAfter hides when exactly somebody has signed up.
-var foundAfter = entity.NewDuration("contact_appears_within", 6*time.Hour, entity.Setting[time.Duration]{Min: 0, Max: 30 * day,
+var foundAfter = policy.NewDuration("contact_appears_within", 6*time.Hour, policy.Setting[time.Duration]{Min: 0, Max: 30 * day,
 	About: "is the longest time until others can find somebody by a phone number that is new here. The time is random, so that nobody learns when they signed up."})
 
 var (

@@ -7,17 +7,18 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 var (
-	maxDevices = entity.NewInt("max_devices", 32, entity.Setting[int]{Unit: "devices", Min: 1, Max: 1000,
+	maxDevices = policy.NewInt("max_devices", 32, policy.Setting[int]{Unit: "devices", Min: 1, Max: 1000,
 		Profiles: map[string]int{"bench": 1000},
 		About:    "bounds the number of devices in a user's list."})
-	maxPerPlatform = entity.NewInt("max_devices_per_platform", 0, entity.Setting[int]{Unit: "devices", Min: 0, Max: 1000,
+	maxPerPlatform = policy.NewInt("max_devices_per_platform", 0, policy.Setting[int]{Unit: "devices", Min: 0, Max: 1000,
 		Profiles: map[string]int{"easemob": 4},
 		About:    "bounds the devices of a user that name the same operating system; 0: only max_devices applies. easemob: 4, as in Easemob."})
-	refuseNewest = entity.NewBool("refuse_newest_device", false, entity.Setting[bool]{
+	refuseNewest = policy.NewBool("refuse_newest_device", false, policy.Setting[bool]{
 		About: "refuses a device above max_devices_per_platform. false: the one that has not connected for the longest time is signed out."})
 )
 

@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -36,7 +37,7 @@ var Feature = entity.Feature{Name: "dialogs", Parts: []entity.Part{
 	entity.Command(mentioned),
 }}
 
-var maxPinnedDialogs = entity.NewInt("max_pinned_dialogs", 5, entity.Setting[int]{Unit: "dialogs", Min: 0, Max: 100,
+var maxPinnedDialogs = policy.NewInt("max_pinned_dialogs", 5, policy.Setting[int]{Unit: "dialogs", Min: 0, Max: 100,
 	About: "bounds the number of dialogs that a user can pin to the top of their list. 5, as in Telegram."})
 
 var (

@@ -11,6 +11,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -46,7 +47,7 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.Command(wardOff),
 }}
 
-var silentRefusals = entity.NewBool("silent_refusals", true, entity.Setting[bool]{
+var silentRefusals = policy.NewBool("silent_refusals", true, policy.Setting[bool]{
 	About: "hides from people that somebody does not want to hear from them: they can write, but nobody reads it. false: they get an error, which is the same for all reasons."})
 
 // accessRows has what each of the two people has decided about the other.

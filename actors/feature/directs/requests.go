@@ -6,13 +6,14 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
-var maxRequestMessages = entity.NewInt("max_request_messages", 3, entity.Setting[int]{Unit: "messages", Min: 1, Max: 1000,
+var maxRequestMessages = policy.NewInt("max_request_messages", 3, policy.Setting[int]{Unit: "messages", Min: 1, Max: 1000,
 	About: "bounds the messages that somebody can send to a person who has not accepted their request. 3: enough to say who they are and what they want."})
 
-var maxRequests = entity.NewInt("max_requests_per_day", 50, entity.Setting[int]{Unit: "people", Min: 1, Max: 1_000_000,
+var maxRequests = policy.NewInt("max_requests_per_day", 50, policy.Setting[int]{Unit: "people", Min: 1, Max: 1_000_000,
 	Profiles: map[string]int{"bench": 1_000_000},
 	About:    "bounds the strangers whom somebody can ask in a day, for a direct conversation or to follow them. 50: more than anybody meets."})
 

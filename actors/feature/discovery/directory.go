@@ -8,6 +8,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // The directory is divided by what is listed, and not by words: a change is then one tell instead of one for each word, a shelf
@@ -24,7 +25,7 @@ const (
 	minuteShift = 34
 )
 
-var maxListed = entity.NewInt("listed_per_person", 20, entity.Setting[int]{Unit: "listings", Min: 1, Max: 1000,
+var maxListed = policy.NewInt("listed_per_person", 20, policy.Setting[int]{Unit: "listings", Min: 1, Max: 1000,
 	About: "bounds the tribes, the channels and the gatherings of one person that strangers can find, each kind by itself. " +
 		"Further ones work, and are listed if there is room when they next change. 20: more are usually advertising."})
 

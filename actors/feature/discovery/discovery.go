@@ -13,6 +13,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -66,12 +67,12 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	"words": {"", "pad", "hikers"}, "tag": {"", "kayak"}, "tags": {"kayak"}, "district": {"", "851fb467fffffff"}, "cursor": {""},
 }}}
 
-var enabled = entity.NewBool("discovery", true, entity.Setting[bool]{
+var enabled = policy.NewBool("discovery", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},
 	About: "lets strangers search for listed tribes, open channels, public gatherings and listed pages, and get recommendations. It also lists the public pages for search engines. " +
 		"What was made or changed while this was false is listed when it next changes. easemob: its apps decide themselves who finds what."})
 
-var perMinute = entity.NewInt("discoveries_per_minute", 30, entity.Setting[int]{Unit: "requests", Min: 1, Max: 100_000,
+var perMinute = policy.NewInt("discoveries_per_minute", 30, policy.Setting[int]{Unit: "requests", Min: 1, Max: 100_000,
 	Profiles: map[string]int{"bench": 100_000},
 	About: "bounds how often one person looks for tribes, channels, gatherings and pages, or gets recommendations. Half of them may come at once, and the others are spread over the minute. " +
 		"30: enough for a person, and slow for whoever copies the directory."})

@@ -7,11 +7,12 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 // Nobody's name is in the directory unless they have chosen that.
-var listedPage = entity.NewPurpose("listed_page", 1, "to let adults whom you do not know find your page by your name and by what you say about yourself", enabled)
+var listedPage = policy.NewPurpose("listed_page", 1, "to let adults whom you do not know find your page by your name and by what you say about yourself", enabled)
 
 // A page has tags and a district of its own. Interests and the area of people nearby were given for other purposes.
 var pageDetails = entity.OneRow[pb.ListedPage]()

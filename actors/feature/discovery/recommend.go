@@ -5,13 +5,14 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 // Nothing is learnt about anybody, and nothing is kept but what they have dismissed: a recommendation is a search for
 // something that the person has chosen themselves, and its reason is that search.
 
-var recommendPurpose = entity.NewPurpose("recommendations", 1, "to recommend public tribes, gatherings and posts to you, by the tags and areas of your tribes and by your interests", enabled)
+var recommendPurpose = policy.NewPurpose("recommendations", 1, "to recommend public tribes, gatherings and posts to you, by the tags and areas of your tribes and by your interests", enabled)
 
 const (
 	maxDismissed = 500

@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 	"kith/geo/meeting"
 )
@@ -46,13 +47,13 @@ var Feature = entity.Feature{Name: "encounters", Parts: []entity.Part{
 const day = 24 * time.Hour
 
 var (
-	enabled = entity.NewBool("encounters", false, entity.Setting[bool]{
+	enabled = policy.NewBool("encounters", false, policy.Setting[bool]{
 		Profiles: map[string]bool{"kaliu": true, "dev": true, "bench": true},
 		About:    "lets adults find out whom they have met, by what their phones have exchanged over Bluetooth."})
-	encounterTTL = entity.NewDuration("encounter_life", 14*day, entity.Setting[time.Duration]{Min: 8 * day, Max: 30 * day,
+	encounterTTL = policy.NewDuration("encounter_life", 14*day, policy.Setting[time.Duration]{Min: 8 * day, Max: 30 * day,
 		About: "is how long it is known that two people have met. It is more than the week in which they are not told again."})
 
-	purpose = entity.NewPurpose("encounters", 1, "to tell you and others, hours later, that your phones were near each other for some minutes", enabled)
+	purpose = policy.NewPurpose("encounters", 1, "to tell you and others, hours later, that your phones were near each other for some minutes", enabled)
 )
 
 // pageSize is the number of people in a page. Each one is asked.

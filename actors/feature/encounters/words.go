@@ -9,14 +9,15 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 	"kith/geo/meeting"
 )
 
 var (
-	maxWords = entity.NewInt("encounter_words", meeting.MaxWords, entity.Setting[int]{Unit: "meetings", Min: 1, Max: 100,
+	maxWords = policy.NewInt("encounter_words", meeting.MaxWords, policy.Setting[int]{Unit: "meetings", Min: 1, Max: 100,
 		About: "bounds the meetings that somebody can report for six hours, and so how many people one account can recognise."})
-	reportTime = entity.NewDuration("encounter_report_time", day, entity.Setting[time.Duration]{Min: time.Hour, Max: day,
+	reportTime = policy.NewDuration("encounter_report_time", day, policy.Setting[time.Duration]{Min: time.Hour, Max: day,
 		About: "is how long a phone has to report the meetings of six hours. What only one phone has reported is deleted at most seven hours later."})
 )
 

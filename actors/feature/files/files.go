@@ -21,6 +21,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Feature is files. internal/service/files runs its followers.
@@ -80,23 +81,23 @@ const (
 )
 
 var (
-	maxFileBytes = entity.NewInt("max_file_bytes", 200*mib, entity.Setting[int]{Unit: "bytes", Min: 0, Max: 4 * gib,
+	maxFileBytes = policy.NewInt("max_file_bytes", 200*mib, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 4 * gib,
 		Profiles: map[string]int{"easemob": 10 * mib, "chatters": 2 * gib, "dev": 2 * gib, "bench": 2 * gib},
 		About:    "bounds one file; 0: nobody can upload. 200 MiB, as in Agora; easemob: 10 MiB; chatters: 2 GiB, as in Telegram."})
-	quotaBytes = entity.NewInt("file_quota_bytes", 10*gib, entity.Setting[int]{Unit: "bytes", Min: mib, Max: 1 << 50,
+	quotaBytes = policy.NewInt("file_quota_bytes", 10*gib, policy.Setting[int]{Unit: "bytes", Min: mib, Max: 1 << 50,
 		Profiles: map[string]int{"easemob": gib, "chatters": 100 * gib, "bench": 1 << 50},
 		About:    "bounds all files of one person. Each counts as at least 16 KiB. 10 GiB: some thousand photos and a few hours of film."})
-	tenantBytes = entity.NewInt("tenant_file_bytes", 0, entity.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 60,
+	tenantBytes = policy.NewInt("tenant_file_bytes", 0, policy.Setting[int]{Unit: "bytes", Min: 0, Max: 1 << 60,
 		About: "refuses new uploads when the files of all people have this size; 0: only the disk or the bucket limits them. Uploads count when they end, so those that end at one moment can pass it."})
-	maxUploads = entity.NewInt("max_uploads", 50, entity.Setting[int]{Unit: "uploads", Min: 1, Max: 1000,
+	maxUploads = policy.NewInt("max_uploads", 50, policy.Setting[int]{Unit: "uploads", Min: 1, Max: 1000,
 		About: "bounds the uploads of one person that are not complete. 50: five albums."})
-	uploadTTL = entity.NewDuration("upload_life", day, entity.Setting[time.Duration]{Min: time.Hour, Max: 7 * day,
+	uploadTTL = policy.NewDuration("upload_life", day, policy.Setting[time.Duration]{Min: time.Hour, Max: 7 * day,
 		About: "is the time in which an upload has to be completed and sent; then it is deleted. 24 h: a phone may be offline for a day."})
-	viewOnceTTL = entity.NewDuration("once_life", 14*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
+	viewOnceTTL = policy.NewDuration("once_life", 14*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 		About: "is how long a picture that opens once waits for its recipients. 14 d, as in WhatsApp."})
 
 	// Scanned holds each file back until the tenant's scanner has accepted it.
-	Scanned = entity.NewBool("scanned", false, entity.Setting[bool]{ServerSet: true,
+	Scanned = policy.NewBool("scanned", false, policy.Setting[bool]{ServerSet: true,
 		About: "says that the tenant has a scanner for files."})
 )
 

@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -29,7 +30,7 @@ const inventoryBatch = 500
 type inventory struct {
 	registry *entity.Registry
 	rows     entity.Reader
-	policy   entity.Policy // It only bounds the rows of a View, and tenants that are not served have none.
+	policy   policy.Policy // It only bounds the rows of a View, and tenants that are not served have none.
 	yield    func(Object) error
 }
 
@@ -38,7 +39,7 @@ type inventory struct {
 // by the tell to its shelf, and by the shelf.
 func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) error) error {
 	in := &inventory{registry: registry, rows: rows, yield: yield}
-	in.policy, _ = entity.Profile("dev")
+	in.policy, _ = policy.Profile("dev")
 	tenants, err := entity.ReadTenants(rows)
 	if err != nil {
 		return err
@@ -57,8 +58,8 @@ func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) e
 }
 
 // StoredBytes returns the size of the objects on the shelves of a tenant.
-func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant, policy *entity.Policy) (bytes uint64, err error) {
-	in := &inventory{registry: registry, rows: rows, policy: *policy}
+func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (bytes uint64, err error) {
+	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
 		err = errors.Join(err, in.browse(entity.Name(t, blobIndexName(blobIndexDigits[i:])), func(v *entity.View) {
 			size, _ := blobIndexSizes.Get(v)
@@ -69,8 +70,8 @@ func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant,
 }
 
 // EverStored reports whether a tenant has objects, or has had some, whose deletion may still wait.
-func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, policy *entity.Policy) (ever bool, err error) {
-	in := &inventory{registry: registry, rows: rows, policy: *policy}
+func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (ever bool, err error) {
+	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
 		err = errors.Join(err, in.browse(entity.Name(t, blobIndexName(blobIndexDigits[i:])), func(v *entity.View) {
 			ever = ever || blobIndexSizes.Has(v) || v.Head().Seq > 0
@@ -80,8 +81,8 @@ func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, 
 }
 
 // PendingDeletions returns the events of discarded objects that are still to be deleted: at most inventoryBatch of each shelf.
-func PendingDeletions(registry *entity.Registry, rows entity.Reader, t entity.Tenant, policy *entity.Policy) (all []entity.JournalEntry, err error) {
-	in := &inventory{registry: registry, rows: rows, policy: *policy}
+func PendingDeletions(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (all []entity.JournalEntry, err error) {
+	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
 		shelf, full := entity.Name(t, blobIndexName(blobIndexDigits[i:])), len(all)+inventoryBatch
 		err = errors.Join(err, in.browse(shelf, func(v *entity.View) {
@@ -98,7 +99,7 @@ func PendingDeletions(registry *entity.Registry, rows entity.Reader, t entity.Te
 // UnfinishedUploads calls yield for each user with the objects of their unfinished uploads, until that fails.
 func UnfinishedUploads(registry *entity.Registry, rows entity.Reader, yield func(entity.Tenant, []string) error) error {
 	in := &inventory{registry: registry, rows: rows}
-	in.policy, _ = entity.Profile("dev")
+	in.policy, _ = policy.Profile("dev")
 	tenants, err := entity.ReadTenants(rows)
 	for _, t := range tenants {
 		if err == nil {

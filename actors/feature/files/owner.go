@@ -9,6 +9,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -59,7 +60,7 @@ func endOf(tx *entity.Tx, id uint64, f *pb.OwnFile) int64 {
 		return cmp.Or(f.Due, tx.Now().Add(closeWait).UnixMilli())
 	case f.Uses == 0:
 		return tx.CorrectedTime(f.At).Add(uploadTTL.Of(tx)).UnixMilli()
-	case life == entity.Unlimited || f.Covers > 0 || avatar(tx) == refOf(tx, tx.Self().ID, id):
+	case life == policy.Unlimited || f.Covers > 0 || avatar(tx) == refOf(tx, tx.Self().ID, id):
 		return 0
 	default:
 		return tx.CorrectedTime(f.At).Add(life).UnixMilli()

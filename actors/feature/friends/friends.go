@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -51,13 +52,13 @@ var Feature = entity.Feature{Name: "friends", Parts: []entity.Part{
 const day = 24 * time.Hour
 
 var (
-	maxFriends = entity.NewInt("max_friends", 3000, entity.Setting[int]{Unit: "people", Min: 1, Max: 5000,
+	maxFriends = policy.NewInt("max_friends", 3000, policy.Setting[int]{Unit: "people", Min: 1, Max: 5000,
 		About: "bounds the friends of a person. 3,000: as in Easemob and Tencent."})
-	maxAsked = entity.NewInt("max_friend_requests", 20, entity.Setting[int]{Unit: "requests", Min: 1, Max: 1000,
+	maxAsked = policy.NewInt("max_friend_requests", 20, policy.Setting[int]{Unit: "requests", Min: 1, Max: 1000,
 		About: "bounds the friend requests that a person can send within 24 hours. 20: more than anybody meets in a day."})
-	maxPending = entity.NewInt("max_friend_requests_pending", 100, entity.Setting[int]{Unit: "requests", Min: 1, Max: 1000,
+	maxPending = policy.NewInt("max_friend_requests_pending", 100, policy.Setting[int]{Unit: "requests", Min: 1, Max: 1000,
 		About: "bounds the friend requests of a person that nobody has answered."})
-	requestTTL = entity.NewDuration("friend_request_life", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 366 * day,
+	requestTTL = policy.NewDuration("friend_request_life", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 366 * day,
 		About: "is how long a friend request can be answered. 7 d: who has not answered then does not want to."})
 )
 

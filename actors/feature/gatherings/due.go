@@ -7,11 +7,12 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // A gathering has one timer. What is due follows from its rows and the time, so the timer may run early, late or twice.
 
-var attendanceTTL = entity.NewDuration("attendance_life", 30*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
+var attendanceTTL = policy.NewDuration("attendance_life", 30*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 	About: "is how long a tribe remembers who has answered for a gathering and where exactly it was, after its end. 30 d: enough to share pictures and costs."})
 
 // stageTimes returns when a date reaches each stage up to OVER. The first reminder comes a day before by the clocks, which can be 23 or 25 hours.

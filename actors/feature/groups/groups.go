@@ -16,6 +16,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Feature is the groups feature.
@@ -102,13 +103,13 @@ var Feature = entity.Feature{Name: "groups", Parts: []entity.Part{
 // number of members: a conversation above large_above reads only the row of the caller, and
 // long work is done in pages.
 var (
-	maxGroupMembers = entity.NewInt("max_group_members", 100_000, entity.Setting[int]{Unit: "members", Min: 2, Max: 100_000,
+	maxGroupMembers = policy.NewInt("max_group_members", 100_000, policy.Setting[int]{Unit: "members", Min: 2, Max: 100_000,
 		About: "bounds the number of people in a group. 100,000: we have measured groups up to this size."})
-	maxSubscribers = entity.NewInt("max_subscribers", 1_000_000, entity.Setting[int]{Unit: "members", Min: 2, Max: 10_000_000,
+	maxSubscribers = policy.NewInt("max_subscribers", 1_000_000, policy.Setting[int]{Unit: "members", Min: 2, Max: 10_000_000,
 		About: "bounds the number of people in a channel. 1,000,000: each person needs four small rows, and to dissolve such a channel takes 10,000 steps."})
-	subscribersShown = entity.NewInt("subscribers_shown", 200, entity.Setting[int]{Unit: "members", Min: 0, Max: 1000,
+	subscribersShown = policy.NewInt("subscribers_shown", 200, policy.Setting[int]{Unit: "members", Min: 0, Max: 1000,
 		About: "is the number of subscribers of a channel that its admins can list. 200, as in Telegram."})
-	maxAdmins = entity.NewInt("max_admins", 100, entity.Setting[int]{Unit: "members", Min: 1, Max: 500,
+	maxAdmins = policy.NewInt("max_admins", 100, policy.Setting[int]{Unit: "members", Min: 1, Max: 500,
 		About: "bounds the number of admins of a group or a channel, including the owner. 100: Easemob allows 99 in addition to the owner, and Telegram allows 50."})
 )
 

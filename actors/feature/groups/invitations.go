@@ -7,6 +7,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -15,11 +16,11 @@ import (
 // has seen, declined or never received it.
 
 var (
-	invitationWindow = entity.NewDuration("invitation_window", 7*24*time.Hour, entity.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
+	invitationWindow = policy.NewDuration("invitation_window", 7*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
 		About: "is the time in which an invitation to a group or a channel can be accepted. 7 d."})
-	maxInvitations = entity.NewInt("max_invitations", 1000, entity.Setting[int]{Unit: "people", Min: 0, Max: 5000,
+	maxInvitations = policy.NewInt("max_invitations", 1000, policy.Setting[int]{Unit: "people", Min: 0, Max: 5000,
 		About: "bounds the people who have an invitation to one group or channel that they have not answered. 1,000: enough for a club."})
-	maxReceived = entity.NewInt("max_invitations_received", 100, entity.Setting[int]{Unit: "invitations", Min: 0, Max: 1000,
+	maxReceived = policy.NewInt("max_invitations_received", 100, policy.Setting[int]{Unit: "invitations", Min: 0, Max: 1000,
 		About: "bounds the invitations that one person can have. More of them do not arrive. 100: nobody reads longer lists."})
 )
 

@@ -5,17 +5,18 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 // A block does not end what is written in groups. So one person can add another to only a few each
 // day, and the other's entity knows which these are. An invitation has a text, so these are rationed, too.
 
-var maxAdded = entity.NewInt("max_added_per_day", 10, entity.Setting[int]{Unit: "groups", Min: 1, Max: 1_000_000,
+var maxAdded = policy.NewInt("max_added_per_day", 10, policy.Setting[int]{Unit: "groups", Min: 1, Max: 1_000_000,
 	Profiles: map[string]int{"bench": 1_000_000},
 	About:    "bounds the groups and channels to which one person can add another in a day; further ones are invitations. All who are neither their friends nor their contacts can together add them to twice as many. 10: enough for a first day at work."})
 
-var maxInvited = entity.NewInt("max_invitations_per_day", 200, entity.Setting[int]{Unit: "invitations", Min: 1, Max: 1_000_000,
+var maxInvited = policy.NewInt("max_invitations_per_day", 200, policy.Setting[int]{Unit: "invitations", Min: 1, Max: 1_000_000,
 	Profiles: map[string]int{"bench": 1_000_000},
 	About:    "bounds the invitations that somebody can send in a day to people whom they may not add; the call that exceeds it is the last one. 200: a club or a wedding."})
 

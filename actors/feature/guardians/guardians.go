@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -73,7 +74,7 @@ func guard(tx *entity.Tx, req *pb.GuardRequest) (*pb.GuardResponse, error) {
 // restrict ends all consents of the minor for other purposes than those that the guardian allows. If
 // there is no guardian any more, the minor cannot use the server.
 func restrict(tx *entity.Tx, purposes []string) error {
-	for _, p := range entity.Purposes() {
+	for _, p := range policy.Purposes() {
 		if slices.Contains(purposes, p.Name) {
 			continue
 		}
@@ -188,7 +189,7 @@ func requireWard(tx *entity.Tx, id string) error {
 // validate checks the purposes that a guardian has selected.
 func validate(purposes []string) error {
 	for i, name := range purposes {
-		if _, ok := entity.PurposeOf(name); !ok || slices.Contains(purposes[:i], name) {
+		if _, ok := policy.PurposeOf(name); !ok || slices.Contains(purposes[:i], name) {
 			return entity.Errorf(entity.Invalid, "purposes must be different names from Consents.List")
 		}
 	}

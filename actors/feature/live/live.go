@@ -12,6 +12,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Feature is live locations.
@@ -44,12 +45,12 @@ var Feature = entity.Feature{Name: "live", Parts: []entity.Part{
 }}
 
 var (
-	enabled = entity.NewBool("live_locations", true, entity.Setting[bool]{
+	enabled = policy.NewBool("live_locations", true, policy.Setting[bool]{
 		About: "lets people show the members of a conversation where they are, for a time that they choose."})
-	maxDuration = entity.NewDuration("live_longest", 24*time.Hour, entity.Setting[time.Duration]{Min: 15 * time.Minute, Max: 24 * time.Hour,
+	maxDuration = policy.NewDuration("live_longest", 24*time.Hour, policy.Setting[time.Duration]{Min: 15 * time.Minute, Max: 24 * time.Hour,
 		About: "bounds how long a live location lasts. 24 h: what somebody has forgotten must end by itself."})
 
-	purpose = entity.NewPurpose("live_location", 1, "to show the members of a conversation where you are, for as long as you choose", enabled)
+	purpose = policy.NewPurpose("live_location", 1, "to show the members of a conversation where you are, for as long as you choose", enabled)
 )
 
 const (

@@ -8,13 +8,14 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
-var maxForwards = entity.NewInt("max_forwards", 100, entity.Setting[int]{Unit: "messages", Min: 1, Max: 100,
+var maxForwards = policy.NewInt("max_forwards", 100, policy.Setting[int]{Unit: "messages", Min: 1, Max: 100,
 	About: "bounds the number of messages that one request can forward. 100, as in Telegram."})
 
-var maxForwarded = entity.NewInt("max_forwards_per_day", 2000, entity.Setting[int]{Unit: "messages", Min: 1, Max: 1_000_000,
+var maxForwarded = policy.NewInt("max_forwards_per_day", 2000, policy.Setting[int]{Unit: "messages", Min: 1, Max: 1_000_000,
 	Profiles: map[string]int{"bench": 1_000_000},
 	About:    "bounds the copies that somebody makes in a day by forwarding; the call that exceeds it is the last one. They can all have to be revoked at once. 2,000: a hundred messages to twenty chats."})
 

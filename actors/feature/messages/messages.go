@@ -12,6 +12,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Feature is the messages feature.
@@ -131,13 +132,13 @@ func requireRevoker(tx *entity.Tx) (*pb.Member, error) {
 // the author may, and if the policy allows it also the other person. In a group or a channel,
 // the author may, and admins may at any time. The tenant may everywhere.
 func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
-	policy := tx.Policy()
+	pol := tx.Policy()
 	author := message.By == member.UserId
 	if conversation.Of(tx).Type == pb.Conversation_DIRECT && !tx.Caller().IsTenant() {
-		if !author && !conversation.RevokeDirectByEither.Of(policy) {
+		if !author && !conversation.RevokeDirectByEither.Of(pol) {
 			return entity.Errorf(entity.Denied, "only the author of a message can revoke it")
 		}
-		return requireWithinWindow(tx, message, conversation.RevokeWindowDirect.Of(policy), "revoked")
+		return requireWithinWindow(tx, message, conversation.RevokeWindowDirect.Of(pol), "revoked")
 	}
 	switch {
 	case conversation.Can(tx, member, pb.Right_DELETE_MESSAGES):
@@ -147,7 +148,7 @@ func mayRevoke(tx *entity.Tx, member *pb.Member, message *entity.Event) error {
 	case conversation.HasPerReaderVisibility(tx): // A post or a comment stays where people find it, so it stays its author's.
 		return nil
 	}
-	return requireWithinWindow(tx, message, conversation.RevokeWindowGroup.Of(policy), "revoked")
+	return requireWithinWindow(tx, message, conversation.RevokeWindowGroup.Of(pol), "revoked")
 }
 
 // deleteForMe deletes messages for the caller only. Former members can use it, too, for the
@@ -204,7 +205,7 @@ func limits(v *entity.View, _ *pb.MessageLimitsRequest) (*pb.MessageLimitsRespon
 }
 
 func milliseconds(window time.Duration) int64 {
-	if window == entity.Unlimited {
+	if window == policy.Unlimited {
 		return -1
 	}
 	return window.Milliseconds()
@@ -214,7 +215,7 @@ func milliseconds(window time.Duration) int64 {
 // error names the limit.
 func requireWithinWindow(tx *entity.Tx, message *entity.Event, window time.Duration, done string) error {
 	switch {
-	case window == entity.Unlimited:
+	case window == policy.Unlimited:
 		return nil
 	case window == 0:
 		return entity.Errorf(entity.Expired, "messages cannot be %s here", done)

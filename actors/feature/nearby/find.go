@@ -7,11 +7,12 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 	"kith/geo"
 )
 
-var maxFound = entity.NewInt("nearby_people", 200, entity.Setting[int]{Unit: "people", Min: 1, Max: 500,
+var maxFound = policy.NewInt("nearby_people", 200, policy.Setting[int]{Unit: "people", Min: 1, Max: 500,
 	About: "bounds the list of people nearby. 200: nobody reads more."})
 
 const (

@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -23,10 +24,10 @@ const (
 )
 
 var (
-	maxAdded = entity.NewInt("interests_per_day", 2*maxTags, entity.Setting[int]{Unit: "tags", Min: maxTags, Max: 1000,
+	maxAdded = policy.NewInt("interests_per_day", 2*maxTags, policy.Setting[int]{Unit: "tags", Min: maxTags, Max: 1000,
 		About: "bounds the interests that somebody can add in a day, and so how many of those of people nearby one account can guess."})
 
-	interestsPurpose = entity.NewPurpose("interests", 1, "to show you and people nearby which interests you share", enabled)
+	interestsPurpose = policy.NewPurpose("interests", 1, "to show you and people nearby which interests you share", enabled)
 
 	interests = entity.OneRow[pb.OwnInterests]()
 	added     = entity.OneRow[pb.AddedInterests]()

@@ -13,6 +13,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/mutant"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 	"kith/geo"
 )
@@ -46,15 +47,15 @@ var Feature = entity.Feature{Name: "nearby", Parts: []entity.Part{
 }}
 
 var (
-	enabled = entity.NewBool("nearby", false, entity.Setting[bool]{
+	enabled = policy.NewBool("nearby", false, policy.Setting[bool]{
 		Profiles: map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
 		About:    "lets adults show themselves to people nearby, who then know in which area they are."})
-	maxDuration = entity.NewDuration("nearby_longest", 24*time.Hour, entity.Setting[time.Duration]{Min: 30 * time.Minute, Max: 24 * time.Hour,
+	maxDuration = policy.NewDuration("nearby_longest", 24*time.Hour, policy.Setting[time.Duration]{Min: 30 * time.Minute, Max: 24 * time.Hour,
 		About: "bounds how long somebody is shown to people nearby before they have to ask for it again. 24 h: the areas of home and work together say much about who somebody is."})
-	maxShows = entity.NewInt("nearby_shows_per_day", 24, entity.Setting[int]{Unit: "times", Min: 1, Max: 1000,
+	maxShows = policy.NewInt("nearby_shows_per_day", 24, policy.Setting[int]{Unit: "times", Min: 1, Max: 1000,
 		About: "bounds how often somebody can show themselves to people nearby, and so from how many places one account looks around."})
 
-	purpose = entity.NewPurpose("nearby", 1, "to show people nearby in which area you are, for as long as you choose", enabled)
+	purpose = policy.NewPurpose("nearby", 1, "to show people nearby in which area you are, for as long as you choose", enabled)
 )
 
 const (

@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -22,7 +23,7 @@ var Feature = entity.Feature{Name: "notices", Parts: []entity.Part{
 	entity.After(blocked),
 }}
 
-var _ = entity.NewDuration("activity_life", 30*24*time.Hour, entity.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
+var _ = policy.NewDuration("activity_life", 30*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,
 	About: "is how long people find a notice that somebody has answered or mentioned them at a post. 30 d."})
 
 const (

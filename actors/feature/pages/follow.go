@@ -4,13 +4,14 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 var (
-	maxFollowers = entity.NewInt("max_followers", 5_000_000, entity.Setting[int]{Unit: "people", Min: 1, Max: 10_000_000,
+	maxFollowers = policy.NewInt("max_followers", 5_000_000, policy.Setting[int]{Unit: "people", Min: 1, Max: 10_000_000,
 		About: "bounds the followers of one person. 5,000,000: each of them needs a few small rows, and a post is one row for all of them."})
-	maxRequests = entity.NewInt("max_follow_requests", 1000, entity.Setting[int]{Unit: "people", Min: 0, Max: 5000,
+	maxRequests = policy.NewInt("max_follow_requests", 1000, policy.Setting[int]{Unit: "people", Min: 0, Max: 5000,
 		About: "bounds the people who wait for one person to let them follow. More of their requests do not arrive. 1,000: nobody reads longer lists."})
 )
 

@@ -8,6 +8,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Feature is the list of pinned messages.
@@ -19,7 +20,7 @@ var Feature = entity.Feature{Name: "pins", Parts: []entity.Part{
 	entity.After(expired),
 }}
 
-var maxPins = entity.NewInt("max_pins", 100, entity.Setting[int]{Unit: "messages", Min: 1, Max: 200,
+var maxPins = policy.NewInt("max_pins", 100, policy.Setting[int]{Unit: "messages", Min: 1, Max: 200,
 	About: "bounds the pinned messages of a conversation. 100: they are listed whole."})
 
 func pin(tx *entity.Tx, req *pb.PinRequest) (*pb.PinResponse, error) {

@@ -6,10 +6,11 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
-var maxOwn = entity.NewInt("places_per_person", 5, entity.Setting[int]{Unit: "conversations", Min: 1, Max: 200,
+var maxOwn = policy.NewInt("places_per_person", 5, policy.Setting[int]{Unit: "conversations", Min: 1, Max: 200,
 	About: "bounds the groups and channels that one person has on the map at a time. 5: more are usually advertising."})
 
 // Only tells from the conversations change these rows, so in the end they agree.

@@ -14,6 +14,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/geo"
 )
 
@@ -46,7 +47,7 @@ var Feature = entity.Feature{Name: "places", Parts: []entity.Part{
 	entity.After(ageChanged),
 }}
 
-var enabled = entity.NewBool("places", false, entity.Setting[bool]{
+var enabled = policy.NewBool("places", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"kaliu": true, "chatters": true, "dev": true, "bench": true},
 	About:    "lets admins put open groups and channels on the map, where all adults can find them. The web client shows the map only if nearby is true, too."})
 

@@ -10,6 +10,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -19,7 +20,7 @@ var Feature = entity.Feature{Name: "presence", Parts: []entity.Part{
 	entity.Command(setStatus),
 }}
 
-var maxStatusChars = entity.NewInt("max_status_chars", 256, entity.Setting[int]{Unit: "code points", Min: 0, Max: 1024,
+var maxStatusChars = policy.NewInt("max_status_chars", 256, policy.Setting[int]{Unit: "code points", Min: 0, Max: 1024,
 	About: "bounds a status text. 256: 1 KiB of any script, as in Easemob."})
 
 // seenEvery is the precision of the time when somebody was last seen. It also limits how often

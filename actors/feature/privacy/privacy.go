@@ -5,6 +5,7 @@ package privacy
 
 import (
 	"kith/actors/entity"
+	"kith/actors/policy"
 )
 
 // Feature is privacy.
@@ -24,11 +25,11 @@ var Feature = entity.Feature{Name: "privacy", Parts: []entity.Part{
 }}
 
 var (
-	maxExceptions = entity.NewInt("max_privacy_exceptions", 1000, entity.Setting[int]{Unit: "people", Min: 0, Max: 10000,
+	maxExceptions = policy.NewInt("max_privacy_exceptions", 1000, policy.Setting[int]{Unit: "people", Min: 0, Max: 10000,
 		About: "bounds the people for whom a person can make an exception, for each act. 1,000, as for blocked people."})
-	maxExcepted = entity.NewInt("max_privacy_changes", 100, entity.Setting[int]{Unit: "people", Min: 1, Max: 200,
+	maxExcepted = policy.NewInt("max_privacy_changes", 100, policy.Setting[int]{Unit: "people", Min: 1, Max: 200,
 		About: "bounds the people whom one call can except. 100, the usual size of a page."})
-	maxBlocked = entity.NewInt("max_blocked", 1000, entity.Setting[int]{Unit: "people", Min: 1, Max: 10000,
+	maxBlocked = policy.NewInt("max_blocked", 1000, policy.Setting[int]{Unit: "people", Min: 1, Max: 10000,
 		Profiles: map[string]int{"easemob": 500},
 		About:    "bounds the people whom one person can block, and can unblock in a day. 1,000, as at Tencent; 500 for easemob."})
 )

@@ -14,6 +14,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -34,7 +35,7 @@ var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	Values: map[string][]string{"username": {"garden_ann", "Garden_Ann", "bobby", "dan_the_man"}, "phone_number": {""}},
 }}
 
-var maxBioChars = entity.NewInt("max_bio_chars", 70, entity.Setting[int]{Unit: "code points", Min: 0, Max: 4096,
+var maxBioChars = policy.NewInt("max_bio_chars", 70, policy.Setting[int]{Unit: "code points", Min: 0, Max: 4096,
 	About: "bounds a person's bio. 70, as in Telegram."})
 
 const (
@@ -80,12 +81,12 @@ func change(tx *entity.Tx, req *pb.ChangeProfileRequest) (*pb.ChangeProfileRespo
 	return &pb.ChangeProfileResponse{}, nil
 }
 
-func validate(policy *entity.Policy, p *pb.Profile) error {
+func validate(pol *policy.Policy, p *pb.Profile) error {
 	switch {
 	case p.FirstName == "":
 		return entity.Errorf(entity.Invalid, "a profile needs a first name")
-	case utf8.RuneCountInString(p.Bio) > maxBioChars.Of(policy):
-		return entity.Errorf(entity.TooLarge, "a bio has at most %d characters", maxBioChars.Of(policy))
+	case utf8.RuneCountInString(p.Bio) > maxBioChars.Of(pol):
+		return entity.Errorf(entity.TooLarge, "a bio has at most %d characters", maxBioChars.Of(pol))
 	case len(p.Avatar) > maxAvatarBytes:
 		return entity.Errorf(entity.TooLarge, "the reference to an avatar has at most %d bytes", maxAvatarBytes)
 	case strings.ContainsFunc(p.Avatar, unicode.IsControl):
@@ -99,5 +100,5 @@ func validate(policy *entity.Policy, p *pb.Profile) error {
 	case strings.ContainsAny(p.FirstName+p.LastName, markSymbols):
 		return entity.Errorf(entity.Invalid, "names must not contain check marks or warning signs, because they look like marks of the server")
 	}
-	return user.ValidateOwnNames(policy, p.FirstName, p.LastName)
+	return user.ValidateOwnNames(pol, p.FirstName, p.LastName)
 }

@@ -6,13 +6,14 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 // nameNumber returns the number of the entity of a username, which is not case-sensitive.
 func nameNumber(t entity.Tenant, username string) uint64 { return entity.Name(t, username).ID }
 
-var freeUsernames = entity.NewBool("free_usernames", false, entity.Setting[bool]{
+var freeUsernames = policy.NewBool("free_usernames", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": true},
 	About: "allows usernames as in Easemob: 1 to 64 letters, digits, underscores, dots and hyphens, except phone numbers. " +
 		"false, as in Telegram: 5 to 32 letters, digits and underscores, with a letter first."})

@@ -16,6 +16,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Feature is push notifications.
@@ -72,8 +73,8 @@ var Feature = entity.Feature{Name: "push", Parts: []entity.Part{
 
 const day = 24 * time.Hour
 
-var purpose = entity.NewPurpose("push", 1, "to send notifications to your devices, through the service of their maker")
+var purpose = policy.NewPurpose("push", 1, "to send notifications to your devices, through the service of their maker")
 
 // This key is used by the tables of tokens.
-var _ = entity.NewDuration("push_token_life", 270*day, entity.Setting[time.Duration]{Min: 30 * day, Max: 270 * day,
+var _ = policy.NewDuration("push_token_life", 270*day, policy.Setting[time.Duration]{Min: 30 * day, Max: 270 * day,
 	About: "is how long the push token of a device is kept after it was last registered. 270 d, after which FCM ends it, too."})

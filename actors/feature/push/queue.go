@@ -6,12 +6,13 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 var queues = entity.TableBy[pb.PushQueueKey]()
 
-var maxUnanswered = entity.NewInt("max_unanswered_pushes", 1000, entity.Setting[int]{Unit: "pushes", Min: 1, Max: 1_000_000,
+var maxUnanswered = policy.NewInt("max_unanswered_pushes", 1000, policy.Setting[int]{Unit: "pushes", Min: 1, Max: 1_000_000,
 	About: "is the number of pushes after which a device that has not connected gets only one an hour for each conversation. 1,000: a busy week."})
 
 const (

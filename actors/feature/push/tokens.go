@@ -11,6 +11,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -97,7 +98,7 @@ func acceptSubscription(v entity.Viewer, a *pb.PushAddress) (*pb.PushAddress, er
 }
 
 // providers returns those through which the tenant can send.
-func providers(g entity.Provider) []pb.PushAddress_Provider {
+func providers(g policy.Provider) []pb.PushAddress_Provider {
 	all, offer := []pb.PushAddress_Provider{pb.PushAddress_WEB_PUSH}, g.Policy().Push
 	if offer.FCM {
 		all = append(all, pb.PushAddress_FCM)

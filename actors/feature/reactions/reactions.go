@@ -10,6 +10,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Feature is reactions.
@@ -25,9 +26,9 @@ var Feature = entity.Feature{Name: "reactions", Parts: []entity.Part{
 }}
 
 var (
-	maxByUser = entity.NewInt("max_reactions_by_user", 3, entity.Setting[int]{Unit: "reactions", Min: 1, Max: 20,
+	maxByUser = policy.NewInt("max_reactions_by_user", 3, policy.Setting[int]{Unit: "reactions", Min: 1, Max: 20,
 		About: "bounds one person's reactions to a message. 3, as in Telegram."})
-	maxByMessage = entity.NewInt("max_reactions_by_message", 11, entity.Setting[int]{Unit: "reactions", Min: 1, Max: 100,
+	maxByMessage = policy.NewInt("max_reactions_by_message", 11, policy.Setting[int]{Unit: "reactions", Min: 1, Max: 100,
 		About: "bounds the number of different reactions to a message. 11, as in Telegram."})
 )
 
@@ -103,7 +104,7 @@ func normalizeEmoji(emoji string) string {
 	return emoji
 }
 
-func validate(p *entity.Policy, emoji []string) error {
+func validate(p *policy.Policy, emoji []string) error {
 	if len(emoji) > maxByUser.Of(p) {
 		return entity.Errorf(entity.TooLarge, "one person has at most %d reactions to a message", maxByUser.Of(p))
 	}
@@ -122,7 +123,7 @@ func validate(p *entity.Policy, emoji []string) error {
 	return nil
 }
 
-var anyText = entity.NewBool("reactions_of_any_text", false, entity.Setting[bool]{
+var anyText = policy.NewBool("reactions_of_any_text", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": true, "dev": true, "bench": true},
 	About:    "lets reactions have letters and digits, for apps that name pictures of their own. false: subscribers cannot write under a post in this way."})
 

@@ -6,13 +6,14 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 // mentionType is the type of a text entity that mentions a user.
 const mentionType = "mention"
 
-func validateMention(_ *entity.Policy, e *pb.TextEntity) error {
+func validateMention(_ *policy.Policy, e *pb.TextEntity) error {
 	if !entity.ValidUserID(e.Value) {
 		return entity.Errorf(entity.Invalid, "a mention needs a user id as its value")
 	}

@@ -4,6 +4,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -18,7 +19,7 @@ func readers(v *entity.View, req *pb.ReadersRequest) (*pb.ReadersResponse, error
 	if err != nil {
 		return nil, err
 	}
-	switch policy := v.Policy(); {
+	switch pol := v.Policy(); {
 	case conversation.HidesMembers(v):
 		return nil, entity.Errorf(entity.Denied, "in a channel, nobody can see who has read a message")
 	case conversation.HasPosts(v):
@@ -31,10 +32,10 @@ func readers(v *entity.View, req *pb.ReadersRequest) (*pb.ReadersResponse, error
 		return nil, entity.Errorf(entity.Denied, "you are discreet in this conversation, so you cannot see who has read a message")
 	case marker(v, me.Number).GetOff():
 		return nil, entity.Errorf(entity.Denied, "turn on your read receipts to see who has read a message")
-	case int(conversation.Of(v).GetMembers()) > maxReadersGroup.Of(policy):
-		return nil, entity.Errorf(entity.TooLarge, "readers are shown only in groups with at most %d members", maxReadersGroup.Of(policy))
-	case readersWindow.Of(policy) != entity.Unlimited && v.Now().Sub(v.EventTime(message)) > readersWindow.Of(policy):
-		return nil, entity.Errorf(entity.Expired, "readers are shown only for %g hours after a message was sent", readersWindow.Of(policy).Hours())
+	case int(conversation.Of(v).GetMembers()) > maxReadersGroup.Of(pol):
+		return nil, entity.Errorf(entity.TooLarge, "readers are shown only in groups with at most %d members", maxReadersGroup.Of(pol))
+	case readersWindow.Of(pol) != policy.Unlimited && v.Now().Sub(v.EventTime(message)) > readersWindow.Of(pol):
+		return nil, entity.Errorf(entity.Expired, "readers are shown only for %g hours after a message was sent", readersWindow.Of(pol).Hours())
 	}
 	resp := &pb.ReadersResponse{}
 	if other := conversation.Peer(v, me); other != nil {

@@ -14,6 +14,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Feature is receipts and unread counts.
@@ -43,10 +44,10 @@ var Feature = entity.Feature{Name: "receipts", Parts: []entity.Part{
 
 // The upper limits of these settings limit the rows that one reply reads.
 var (
-	maxReadersGroup = entity.NewInt("max_readers_group", 100, entity.Setting[int]{Unit: "members", Min: 0, Max: 500,
+	maxReadersGroup = policy.NewInt("max_readers_group", 100, policy.Setting[int]{Unit: "members", Min: 0, Max: 500,
 		Profiles: map[string]int{"easemob": 200},
 		About:    "is the largest number of members in a group in which the author of a message can see who has read it. 100, as in Telegram; 200 for easemob."})
-	readersWindow = entity.NewDuration("readers_window", 7*24*time.Hour, entity.Setting[time.Duration]{Min: 0, Max: entity.Unlimited,
+	readersWindow = policy.NewDuration("readers_window", 7*24*time.Hour, policy.Setting[time.Duration]{Min: 0, Max: policy.Unlimited,
 		Profiles: map[string]time.Duration{"easemob": 3 * 24 * time.Hour},
 		About:    "is the time after sending in which the author can see who has read a message. 7 d, as in Telegram; 3 d for easemob."})
 )

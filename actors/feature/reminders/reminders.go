@@ -10,6 +10,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -32,7 +33,7 @@ const (
 )
 
 // This key is used by the table of reminders.
-var _ = entity.NewDuration("reminder_life", 30*day, entity.Setting[time.Duration]{Min: day, Max: 366 * day,
+var _ = policy.NewDuration("reminder_life", 30*day, policy.Setting[time.Duration]{Min: day, Max: 366 * day,
 	About: "is how long a reminder is listed after its time, unless the person ends it. 30 d: longer than a holiday."})
 
 func set(tx *entity.Tx, req *pb.SetReminderRequest) (*pb.SetReminderResponse, error) {

@@ -7,13 +7,14 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 var (
-	roomRate = entity.NewInt("room_messages_per_second", 20, entity.Setting[int]{Unit: "messages", Min: 1, Max: 1000,
+	roomRate = policy.NewInt("room_messages_per_second", 20, policy.Setting[int]{Unit: "messages", Min: 1, Max: 1000,
 		About: "bounds the messages of a room. 20: more than anybody can read, and 200,000 frames a second in a full room."})
-	speakerRate = entity.NewInt("speaker_messages_per_minute", 60, entity.Setting[int]{Unit: "messages", Min: 1, Max: 60_000,
+	speakerRate = policy.NewInt("speaker_messages_per_minute", 60, policy.Setting[int]{Unit: "messages", Min: 1, Max: 60_000,
 		About: "bounds the messages of one person in a room, after five at once. 60: faster than people type."})
 )
 

@@ -19,6 +19,7 @@ import (
 	"kith/actors/feature"
 	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/storage"
 )
 
@@ -26,7 +27,7 @@ import (
 // test says so.
 type node struct {
 	testing.TB
-	policy entity.Policy
+	policy policy.Policy
 	clock  clock
 	disk   *vfs.MemFS
 
@@ -57,9 +58,9 @@ func (*clock) Status() host.ClockStatus { return host.ClockStatus{} }
 // newNode starts a node with some policy keys, each followed by its value.
 func newNode(t testing.TB, keys ...any) *node {
 	n := &node{TB: t, disk: vfs.NewCrashableMem(), clock: clock{began: time.Now()}}
-	n.policy, _ = entity.Profile("dev")
+	n.policy, _ = policy.Profile("dev")
 	for i := 0; i < len(keys); i += 2 {
-		entity.PolicyKeyOf(keys[i].(string)).Set(&n.policy, keys[i+1])
+		policy.KeyOf(keys[i].(string)).Set(&n.policy, keys[i+1])
 	}
 	n.start(true)
 	t.Cleanup(func() { n.stop() })
@@ -89,7 +90,7 @@ func (n *node) start(withIndex bool) {
 	})
 	n.index, err = storage.OpenScratch(storage.Config{FS: hooked, Dir: "index", Fatal: fatal, Logger: log}, n.db)
 	n.must(err)
-	cfg := host.Config{Registry: reg, Storage: n.db, Clock: &n.clock, TrustClock: true, Log: log, Tenants: map[string]*entity.Policy{"acme": &n.policy, "other": &n.policy}, Fatal: fatal, IndexPaused: func() bool { return true }}
+	cfg := host.Config{Registry: reg, Storage: n.db, Clock: &n.clock, TrustClock: true, Log: log, Tenants: map[string]*policy.Policy{"acme": &n.policy, "other": &n.policy}, Fatal: fatal, IndexPaused: func() bool { return true }}
 	if withIndex {
 		cfg.Index, cfg.MaxIndexJobs = n.index, n.maxJobs
 	}

@@ -12,6 +12,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // flood fills some groups with texts whose words are all different, which costs the index most. It returns the groups.
@@ -110,7 +111,7 @@ func TestIndex_DropsDeletedWordsWhileBacklogIsFull(t *testing.T) {
 
 // Otherwise one request would load the index of a whole chat.
 func TestIndex_DropsClearedBlocksWithoutReading(t *testing.T) {
-	n := newNode(t, "revoke_direct_by_either", true, "revoke_window_direct", entity.Unlimited)
+	n := newNode(t, "revoke_direct_by_either", true, "revoke_window_direct", policy.Unlimited)
 	in := do[*pb.OpenDirectResponse](n, "ann", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
 	n.say("ann", in, 1, "ebb")
 	n.settle()

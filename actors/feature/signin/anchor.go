@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -16,7 +17,7 @@ import (
 //
 // A name that will be the anchor in some days has no way back yet. So until then no code can displace it.
 
-var reclaimWindow = entity.NewDuration("former_address_undoes_for", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
+var reclaimWindow = policy.NewDuration("former_address_undoes_for", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
 	About: "is how long the anchor of an account (its oldest mail address, phone number or other service) can take it back after it was replaced or removed. " +
 		"For as long, a new second password does not stop it, and a new name beside an older password is no anchor. " +
 		"7 d: the owner has noticed by then, and no carrier has given the number to somebody else."})

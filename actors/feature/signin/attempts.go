@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // All unknown devices share the attempts of a name, so that more devices are not more guesses. Each
@@ -16,10 +17,10 @@ import (
 // limit that strangers could use up; and whoever has asked for it, only the owner has got it.
 
 var (
-	codesPerDay = entity.NewInt("codes_per_day", 5, entity.Setting[int]{Unit: "codes", Min: 1, Max: 100,
+	codesPerDay = policy.NewInt("codes_per_day", 5, policy.Setting[int]{Unit: "codes", Min: 1, Max: 100,
 		Profiles: map[string]int{"dev": 100, "bench": 100},
 		About:    "bounds the codes for one address or number that unknown devices ask for together, and each known one alone. 5: the chance to guess one is 1 in 40,000 a day."})
-	codePause = entity.NewDuration("code_pause", time.Minute, entity.Setting[time.Duration]{Min: 0, Max: 10 * time.Minute,
+	codePause = policy.NewDuration("code_pause", time.Minute, policy.Setting[time.Duration]{Min: 0, Max: 10 * time.Minute,
 		Profiles: map[string]time.Duration{"dev": 0, "bench": 0},
 		About:    "is how long a device waits for a second code. It waits twice as long for the third, and five times as long for later ones."})
 )

@@ -7,10 +7,11 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
-var dormantAfter = entity.NewDuration("number_trusted_for", 30*day, entity.Setting[time.Duration]{Min: 7 * day, Max: 3660 * day,
+var dormantAfter = policy.NewDuration("number_trusted_for", 30*day, policy.Setting[time.Duration]{Min: 7 * day, Max: 3660 * day,
 	About: "is how long after the last use of an account its phone number alone opens it on a new device. 30 d: then carriers may give the number to somebody else."})
 
 // usedFor is how long a proof is known as used: longer than any challenge and its ticket are valid.

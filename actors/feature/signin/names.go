@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // reservedFor is how long a name leads to an account that does not exist yet. So two devices that sign
@@ -17,7 +18,7 @@ const reservedFor = 10 * time.Minute
 // thief cannot push out the owner's.
 const maxFormerHolders = 8
 
-var barredFor = entity.NewDuration("suspension_outlasts_account", 30*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 3660 * day,
+var barredFor = policy.NewDuration("suspension_outlasts_account", 30*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 3660 * day,
 	Promised: map[string][2]time.Duration{"baba": {time.Hour, 89 * day}, "chatters": {time.Hour, 364 * day}},
 	About: "is how long the address, the number and the other services of somebody who was erased while suspended cannot be used for another account. " +
 		"Only their hashes are kept for that. 30 d: then carriers may give the number to somebody else."})

@@ -5,13 +5,14 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
 // A change of the phone number needs a code for both. Whoever has lost the old one waits instead. Removing
 // a number needs neither, because a thief may have it; but then the next one waits.
 
-var numberDelay = entity.NewDuration("new_number_delay", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
+var numberDelay = policy.NewDuration("new_number_delay", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * day,
 	About: "is how long somebody waits for a new phone number who cannot get a code for the old one. Meanwhile any of their devices can stop it. 7 d, like second_password_reset."})
 
 var newNumbers = entity.OneRow[pb.NewNumber]()

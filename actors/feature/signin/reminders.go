@@ -6,6 +6,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -13,7 +14,7 @@ import (
 // device is asked about again when the phone is back with its owner, and no earlier answer counts for that.
 // Asking for a confirmation before a link would not do: the code for it arrives on the same phone.
 
-var remindAfter = entity.NewDuration("new_device_reminder", 3*time.Hour, entity.Setting[time.Duration]{Min: time.Second, Max: user.MaxProbation,
+var remindAfter = policy.NewDuration("new_device_reminder", 3*time.Hour, policy.Setting[time.Duration]{Min: time.Second, Max: user.MaxProbation,
 	About: "is how long after a sign-in on a new device the other devices ask about it again, whatever was answered before. " +
 		"3 h: whoever had borrowed an unlocked phone has given it back."})
 

@@ -5,10 +5,11 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
-var resetDelay = entity.NewDuration("second_password_reset", 7*day, entity.Setting[time.Duration]{Min: day, Max: 30 * day,
+var resetDelay = policy.NewDuration("second_password_reset", 7*day, policy.Setting[time.Duration]{Min: day, Max: 30 * day,
 	About: "is how long somebody waits who has lost their second password and its recovery address. Meanwhile any of their devices can stop it. 7 d, as in Telegram and Signal."})
 
 func askReset(tx *entity.Tx, req *pb.AskResetRequest) (*pb.AskResetResponse, error) {

@@ -9,10 +9,11 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
-var probation = entity.NewDuration("unusual_sign_in_delay", day, entity.Setting[time.Duration]{Min: 0, Max: user.MaxProbation,
+var probation = policy.NewDuration("unusual_sign_in_delay", day, policy.Setting[time.Duration]{Min: 0, Max: user.MaxProbation,
 	About: "is how long a new device cannot change how its user signs in, sign others out or delete the account, if it had one factor and its sign-in was unusual in another way, too. " +
 		"Another device can end the wait. 24 h: the owner has seen the warning by then."})
 

@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -49,7 +50,7 @@ func get(v *entity.View, req *pb.GetTermsRequest) (*pb.GetTermsResponse, error) 
 }
 
 // textIn returns the text in a language such as "zh-CN", or else the first one.
-func textIn(version *entity.TermsVersion, language string) entity.TermsText {
+func textIn(version *policy.TermsVersion, language string) policy.TermsText {
 	short, _, _ := strings.Cut(strings.ToLower(language), "-")
 	for _, text := range version.Texts {
 		if text.Language == short {

@@ -6,6 +6,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // The time for which messages are kept is a property of the conversation. A change applies
@@ -26,7 +27,7 @@ const (
 )
 
 // expirePage returns the number of events that one Step checks.
-func expirePage(p *entity.Policy) int {
+func expirePage(p *policy.Policy) int {
 	return min(entity.StepReads.Of(p)/expireReads, entity.StepWrites.Of(p)/expireWrites)
 }
 

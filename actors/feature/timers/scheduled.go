@@ -7,6 +7,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -70,7 +71,7 @@ const timeToFetch = 12 * time.Hour
 // requireFiles refuses a message whose files would be gone before its readers have them.
 func requireFiles(tx *entity.Tx, row *pb.ScheduledMessage) error {
 	life, refs := conversation.FileTTL.Of(tx), conversation.Files(row.Content)
-	if life == entity.Unlimited || len(refs) == 0 {
+	if life == policy.Unlimited || len(refs) == 0 {
 		return nil
 	}
 	own, err := entity.Ask[*pb.DescribeFilesResponse](tx, &pb.DescribeFilesRequest{Refs: refs})

@@ -8,6 +8,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -20,17 +21,17 @@ var Feature = entity.Feature{Name: "translations", Parts: []entity.Part{
 
 var (
 	// Translates is on if the tenant has a translator.
-	Translates = entity.NewBool("translates", false, entity.Setting[bool]{ServerSet: true, About: "says that the tenant has a translator."})
+	Translates = policy.NewBool("translates", false, policy.Setting[bool]{ServerSet: true, About: "says that the tenant has a translator."})
 	// Transcribes is on if the tenant has a transcriber.
-	Transcribes = entity.NewBool("transcribes", false, entity.Setting[bool]{ServerSet: true, About: "says that the tenant has a transcriber."})
+	Transcribes = policy.NewBool("transcribes", false, policy.Setting[bool]{ServerSet: true, About: "says that the tenant has a transcriber."})
 
-	charsPerDay = entity.NewInt("translated_chars_per_day", 100_000, entity.Setting[int]{Unit: "characters", Min: 5000, Max: 10_000_000,
+	charsPerDay = policy.NewInt("translated_chars_per_day", 100_000, policy.Setting[int]{Unit: "characters", Min: 5000, Max: 10_000_000,
 		About: "bounds how much one person can have translated in a day. 100,000: about two hours of reading."})
-	secondsPerDay = entity.NewInt("transcribed_seconds_per_day", 1800, entity.Setting[int]{Unit: "seconds", Min: 300, Max: 86_400,
+	secondsPerDay = policy.NewInt("transcribed_seconds_per_day", 1800, policy.Setting[int]{Unit: "seconds", Min: 300, Max: 86_400,
 		About: "bounds how much voice one person can have transcribed in a day. 1,800: six messages of the greatest length."})
 
-	translation   = entity.NewPurpose("translation", 1, "to send the text of messages that you choose to a translator, without saying who you are", Translates)
-	transcription = entity.NewPurpose("transcription", 1, "to send voice messages that you choose to a service that writes them down, without saying who you are", Transcribes)
+	translation   = policy.NewPurpose("translation", 1, "to send the text of messages that you choose to a translator, without saying who you are", Translates)
+	transcription = policy.NewPurpose("transcription", 1, "to send voice messages that you choose to a service that writes them down, without saying who you are", Transcribes)
 
 	quotas = entity.TableBy[pb.TranslationQuotaKey]()
 )

@@ -6,9 +6,10 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
-var grace = entity.NewDuration("tribe_grace", 7*day, entity.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
+var grace = policy.NewDuration("tribe_grace", 7*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
 	About: "is how long the members of a dissolved tribe can still read it, and its owner can restore it. 7 d: most people look in once a week."})
 
 func errFrozen() error {

@@ -10,6 +10,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -19,11 +20,11 @@ const day = 24 * time.Hour
 const maxRecords = 20
 
 var (
-	maxOwned = entity.NewInt("max_tribes_owned", 10, entity.Setting[int]{Unit: "tribes", Min: 0, Max: 1000,
+	maxOwned = policy.NewInt("max_tribes_owned", 10, policy.Setting[int]{Unit: "tribes", Min: 0, Max: 1000,
 		About: "bounds the tribes that one person can found or be given; more can be inherited. 10: each holds a name that nobody else can take."})
-	maxJoined = entity.NewInt("max_tribes_joined", 100, entity.Setting[int]{Unit: "tribes", Min: 1, Max: 1000,
+	maxJoined = policy.NewInt("max_tribes_joined", 100, policy.Setting[int]{Unit: "tribes", Min: 1, Max: 1000,
 		About: "bounds the tribes that one person is in. 100, as in Discord."})
-	recordTTL = entity.NewDuration("tribe_record_life", 180*day, entity.Setting[time.Duration]{Min: day, Max: 3660 * day,
+	recordTTL = policy.NewDuration("tribe_record_life", 180*day, policy.Setting[time.Duration]{Min: day, Max: 3660 * day,
 		About: "is how long a tribe remembers when and how somebody has joined and left, after they have left. 180 d: moderators recognise who comes back."})
 )
 

@@ -11,6 +11,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -22,9 +23,9 @@ const (
 )
 
 var (
-	maxReports = entity.NewInt("max_reports_per_day", 50, entity.Setting[int]{Unit: "reports", Min: 1, Max: 200,
+	maxReports = policy.NewInt("max_reports_per_day", 50, policy.Setting[int]{Unit: "reports", Min: 1, Max: 200,
 		About: "bounds what one person can report in tribes and on pages in a day. 50: enough for a wave of spam."})
-	reportTTL = entity.NewDuration("report_life", 30*day, entity.Setting[time.Duration]{Min: day, Max: 180 * day,
+	reportTTL = policy.NewDuration("report_life", 30*day, policy.Setting[time.Duration]{Min: day, Max: 180 * day,
 		About: "is how long a report waits for the moderators of a tribe or for you, how long its sender cannot repeat it, and how long " +
 			"an author can read why something of theirs was removed. 30 d: a copy of what its author has deleted must not stay for long."})
 )

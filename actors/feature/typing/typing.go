@@ -6,6 +6,7 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 )
 
@@ -15,7 +16,7 @@ var Feature = entity.Feature{Name: "typing", Parts: []entity.Part{
 	entity.Query(shunned),
 }}
 
-var maxTypingMembers = entity.NewInt("max_typing_members", 200, entity.Setting[int]{Unit: "members", Min: 0, Max: 500,
+var maxTypingMembers = policy.NewInt("max_typing_members", 200, policy.Setting[int]{Unit: "members", Min: 0, Max: 500,
 	About: "bounds the members of a conversation in which others see who is typing. 200: in larger ones, somebody always is."})
 
 // typed sends no signal in a conversation with many members, because somebody is always typing

@@ -6,14 +6,15 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 )
 
 // Checked turns on the check of messages by the tenant's webhook before they are accepted.
 // With CheckRequired, a message is refused if the webhook does not answer.
 var (
-	CheckEnabled = entity.NewBool("checked", false, entity.Setting[bool]{ServerSet: true,
+	CheckEnabled = policy.NewBool("checked", false, policy.Setting[bool]{ServerSet: true,
 		About: "says that the tenant's webhook checks each message before it is accepted."})
-	CheckRequired = entity.NewBool("check_required", false, entity.Setting[bool]{ServerSet: true,
+	CheckRequired = policy.NewBool("check_required", false, policy.Setting[bool]{ServerSet: true,
 		About: "says that a message is refused if the webhook does not answer."})
 )
 

@@ -7,6 +7,7 @@ import (
 
 	"kith/actors/conversation"
 	"kith/actors/entity"
+	"kith/actors/policy"
 	"kith/docs/example/todos/todospb"
 )
 
@@ -21,7 +22,7 @@ var Feature = entity.Feature{Name: "todos", Parts: []entity.Part{
 // maxTextBytes is about one line on a screen.
 const maxTextBytes = 200
 
-var maxTodos = entity.NewInt("max_todos", 50, entity.Setting[int]{Unit: "todos", Min: 1, Max: 100,
+var maxTodos = policy.NewInt("max_todos", 50, policy.Setting[int]{Unit: "todos", Min: 1, Max: 100,
 	About: "limits the open todos of a conversation. 50: the whole list fits into one response."})
 
 var todos = entity.TableBy[todospb.TodoKey]()
@@ -62,7 +63,7 @@ func finish(tx *entity.Tx, req *todospb.FinishRequest) (*todospb.FinishResponse,
 
 // validateLink checks a Custom message of type "todo", with which people show each other a todo:
 // its data is the seq of the todo.
-func validateLink(_ *entity.Policy, data string) error {
+func validateLink(_ *policy.Policy, data string) error {
 	if _, err := strconv.ParseUint(data, 10, 64); err != nil {
 		return entity.Errorf(entity.Invalid, "the data of a todo must be its seq")
 	}

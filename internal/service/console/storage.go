@@ -14,6 +14,7 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/internal/legal"
 	"kith/internal/monitor"
 	"kith/storage"
@@ -73,27 +74,27 @@ func (c *Console) storage(operator string, req in) (all tables, err error) {
 		all.Counted = 1
 	}
 	for name, d := range c.Host.Registry.TableSchemas() {
-		size, policy := n.Size(d), c.Host.Policy(t.number)
-		all.Tables = append(all.Tables, table{name, size.Rows, size.Bytes, d.Purpose, kept(d, policy), d.Export != "", erased(name, d, policy)})
+		size, pol := n.Size(d), c.Host.Policy(t.number)
+		all.Tables = append(all.Tables, table{name, size.Rows, size.Bytes, d.Purpose, kept(d, pol), d.Export != "", erased(name, d, pol)})
 	}
 	slices.SortFunc(all.Tables, func(a, b table) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Name, b.Name)) })
 	return all, err
 }
 
 // kept says when a row goes at the latest, in the words that people read if they read about the table.
-func kept(d *pb.Table, policy *entity.Policy) string {
+func kept(d *pb.Table, pol *policy.Policy) string {
 	switch {
 	case d.Keep == "" && d.At != "":
 		return "Until its own end, if it has one"
 	case d.Keep == "" && d.Life == pb.Table_WITH_ENTITY && d.Export == "":
 		return "No time limit"
 	}
-	return strings.Replace(legal.LifeOf(d, policy), "your", "the", 1)
+	return strings.Replace(legal.LifeOf(d, pol), "your", "the", 1)
 }
 
 // erased reports whether what a table has about somebody goes with them.
-func erased(name string, d *pb.Table, policy *entity.Policy) bool {
-	return d.Erase == pb.Erase_DELETE || name == "Log" && entity.PolicyKeyOf("account_delete_messages").Value(policy) == true
+func erased(name string, d *pb.Table, pol *policy.Policy) bool {
+	return d.Erase == pb.Erase_DELETE || name == "Log" && policy.KeyOf("account_delete_messages").Value(pol) == true
 }
 
 type backups struct {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"kith/actors/entity"
+	"kith/actors/policy"
 	"kith/internal/outbound"
 )
 
@@ -92,8 +92,8 @@ func (c Config) CheckFiles() error {
 }
 
 // Offer returns what the tenant's devices can register.
-func (c Config) Offer() entity.PushProviders {
-	return entity.PushProviders{FCM: c.FCM.KeyFile != "", APNs: c.APNs.KeyFile != "", Webhook: c.Webhook.URL != "", PlainHTTP: c.InsecureEndpoints}
+func (c Config) Offer() policy.PushProviders {
+	return policy.PushProviders{FCM: c.FCM.KeyFile != "", APNs: c.APNs.KeyFile != "", Webhook: c.Webhook.URL != "", PlainHTTP: c.InsecureEndpoints}
 }
 
 func (w Webhook) hook() outbound.Webhook {

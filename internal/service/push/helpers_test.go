@@ -23,6 +23,7 @@ import (
 	"kith/actors/feature"
 	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/storage"
 )
 
@@ -109,11 +110,11 @@ func (fx *fixture) start() {
 	if fx.prepare != nil {
 		fx.prepare(fx.worker)
 	}
-	policy, _ := entity.Profile("bench")
-	policy.Push = fx.config.Offer()
+	pol, _ := policy.Profile("bench")
+	pol.Push = fx.config.Offer()
 	fx.host, err = host.Start(host.Config{
 		Registry: fx.reg, Storage: fx.db, Consumers: map[string]host.Consumer{ConsumerName: fx.worker}, Log: log,
-		Tenants: map[string]*entity.Policy{"acme": &policy}, Fatal: func(err error) { panic(err) },
+		Tenants: map[string]*policy.Policy{"acme": &pol}, Fatal: func(err error) { panic(err) },
 	})
 	must(fx.t, err)
 	fx.tenant, _ = fx.host.Tenant("acme")

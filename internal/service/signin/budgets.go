@@ -6,23 +6,24 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/gateway/ratelimit"
 )
 
 var unlimited = map[string]int{"dev": 0, "bench": 0}
 
 var (
-	requestsPerMinute = entity.NewInt("sign_in_requests_per_minute", 120, entity.Setting[int]{Unit: "requests", Min: 0, Max: 100_000, Profiles: unlimited,
+	requestsPerMinute = policy.NewInt("sign_in_requests_per_minute", 120, policy.Setting[int]{Unit: "requests", Min: 0, Max: 100_000, Profiles: unlimited,
 		About: "bounds the requests to sign in from one IP address; 0: no limit. 120: four devices can show a QR code at once."})
-	codesPerAddress = entity.NewInt("codes_per_address", 20, entity.Setting[int]{Unit: "codes", Min: 0, Max: 100_000, Profiles: unlimited,
+	codesPerAddress = policy.NewInt("codes_per_address", 20, policy.Setting[int]{Unit: "codes", Min: 0, Max: 100_000, Profiles: unlimited,
 		About: "bounds the codes and the new accounts with a password that one IPv4 address or IPv6 /48 asks for in an hour; 0: no limit."})
-	codesPerPrefix = entity.NewInt("codes_per_prefix", 30, entity.Setting[int]{Unit: "codes", Min: 0, Max: 100_000, Profiles: unlimited,
+	codesPerPrefix = policy.NewInt("codes_per_prefix", 30, policy.Setting[int]{Unit: "codes", Min: 0, Max: 100_000, Profiles: unlimited,
 		About: "bounds the SMS and calls of an hour to numbers with the same first six digits, as far as nobody signs in with them; 0: no limit. Fraud sends many to one expensive range."})
-	paidCodes = entity.NewInt("phone_codes_per_day", 1000, entity.Setting[int]{Unit: "codes", Min: 0, Max: 10_000_000, Profiles: unlimited,
+	paidCodes = policy.NewInt("phone_codes_per_day", 1000, policy.Setting[int]{Unit: "codes", Min: 0, Max: 10_000_000, Profiles: unlimited,
 		About: "bounds all SMS and calls of a tenant, which cost money; 0: no limit. Known devices have a tenth more. Unused ones add up for one day, and a restart begins with that many."})
-	mailedCodes = entity.NewInt("mail_codes_per_day", 10_000, entity.Setting[int]{Unit: "codes", Min: 0, Max: 10_000_000, Profiles: unlimited,
+	mailedCodes = policy.NewInt("mail_codes_per_day", 10_000, policy.Setting[int]{Unit: "codes", Min: 0, Max: 10_000_000, Profiles: unlimited,
 		About: "bounds all mails of a tenant, as phone_codes_per_day bounds SMS; 0: no limit."})
-	refreshesPerMinute = entity.NewInt("refreshes_per_minute", 30, entity.Setting[int]{Unit: "requests", Min: 0, Max: 100_000, Profiles: unlimited,
+	refreshesPerMinute = policy.NewInt("refreshes_per_minute", 30, policy.Setting[int]{Unit: "requests", Min: 0, Max: 100_000, Profiles: unlimited,
 		About: "bounds how often one device gets new tokens; 0: no limit."})
 )
 
@@ -71,7 +72,7 @@ func (rq *request) failureBudget(name string) budget {
 	return budget{rq.budgets.prefixes, "failed " + name, ratelimit.Rate{Each: failedPause, Burst: maxFailed}, "codes that could not be delivered there"}
 }
 
-func (rq *request) tenantBudget(key entity.Int, of string) budget {
+func (rq *request) tenantBudget(key policy.Int, of string) budget {
 	return budget{rq.budgets.totals, of, ratelimit.Per(key.Of(rq.Policy), 24*time.Hour), of + " on this server today"}
 }
 

@@ -23,6 +23,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/feature"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/sim"
 	"kith/gateway/auth"
 	"kith/gateway/httpapi"
@@ -56,9 +57,9 @@ type fixture struct {
 // newFixture returns a world with the limits of a real product.
 func newFixture(t *testing.T, keys ...any) *fixture {
 	t.Parallel()
-	policy, _ := entity.Profile("chatters")
+	pol, _ := policy.Profile("chatters")
 	for pair := range slices.Chunk(keys, 2) {
-		entity.PolicyKeyOf(pair[0].(string)).Set(&policy, pair[1])
+		policy.KeyOf(pair[0].(string)).Set(&pol, pair[1])
 	}
 	reg, err := entity.New(feature.All...)
 	must(t, err)
@@ -66,8 +67,8 @@ func newFixture(t *testing.T, keys ...any) *fixture {
 	must(t, err)
 	_, key, err := ed25519.GenerateKey(nil)
 	must(t, err)
-	fx := &fixture{t: t, server: sim.NewServer(reg), tenant: Tenant{Config: Config{URL: page}, Name: "acme", Number: 1, Policy: &policy, Key: key}}
-	fx.server.Policy(policy)
+	fx := &fixture{t: t, server: sim.NewServer(reg), tenant: Tenant{Config: Config{URL: page}, Name: "acme", Number: 1, Policy: &pol, Key: key}}
+	fx.server.Policy(pol)
 	fx.Service = New(Deps{Registry: reg, Node: fx, Monotonic: fx.Now, Post: hooks.Post, Mailbox: &Mailbox{}, Log: slog.New(slog.NewTextHandler(&fx.logged, nil))})
 	fx.Set(fx.tenant)
 	return fx

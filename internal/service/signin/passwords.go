@@ -23,11 +23,12 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 	"kith/gateway/ratelimit"
 )
 
-var passwordSignUp = entity.NewBool("password_sign_up", false, entity.Setting[bool]{
+var passwordSignUp = policy.NewBool("password_sign_up", false, policy.Setting[bool]{
 	Profiles: map[string]bool{"baba": true, "easemob": true, "dev": true, "bench": true},
 	About:    "lets people sign up with nothing but a username and a password. Nobody can help them if they forget it."})
 

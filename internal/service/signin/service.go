@@ -27,6 +27,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/invoke"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/actors/user"
 	"kith/gateway/httpapi"
 	"kith/internal/outbound"
@@ -64,7 +65,7 @@ type Tenant struct {
 	Config
 	Name     string
 	Number   entity.Tenant
-	Policy   *entity.Policy
+	Policy   *policy.Policy
 	Audience string
 	GeoIP    GeoIP
 	Key      ed25519.PrivateKey // signs tokens. It is in no backup, so codes and tickets depend on it, too

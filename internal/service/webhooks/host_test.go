@@ -18,6 +18,7 @@ import (
 	"kith/actors/feature"
 	"kith/actors/host"
 	"kith/actors/pb"
+	"kith/actors/policy"
 	"kith/internal/outbound"
 	"kith/storage"
 )
@@ -35,7 +36,7 @@ type hostFixture struct {
 	t      testing.TB
 	disk   vfs.FS
 	url    string
-	policy entity.Policy
+	policy policy.Policy
 
 	reg    *entity.Registry
 	db     *storage.DB
@@ -45,11 +46,11 @@ type hostFixture struct {
 
 func newHostFixture(t testing.TB, url string) *hostFixture {
 	t.Helper()
-	policy, ok := entity.Profile("bench")
+	pol, ok := policy.Profile("bench")
 	if !ok {
 		t.Fatal("there is no profile bench")
 	}
-	return &hostFixture{t: t, disk: vfs.NewMem(), url: url, policy: policy}
+	return &hostFixture{t: t, disk: vfs.NewMem(), url: url, policy: pol}
 }
 
 // start runs the server until stop is called.
@@ -65,7 +66,7 @@ func (r *hostFixture) start() {
 	must(r.t, err)
 	r.host, err = host.Start(host.Config{
 		Registry: r.reg, Storage: r.db, Consumers: map[string]host.Consumer{"webhooks": r.worker}, Log: log,
-		Tenants: map[string]*entity.Policy{"acme": &r.policy}, Fatal: func(err error) { panic(err) },
+		Tenants: map[string]*policy.Policy{"acme": &r.policy}, Fatal: func(err error) { panic(err) },
 	})
 	must(r.t, err)
 	must(r.t, r.worker.Serve(r.host))

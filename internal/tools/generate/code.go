@@ -19,7 +19,8 @@ import (
 )
 
 var (
-	kernel = module + "/actors/entity"
+	kernel    = module + "/actors/entity"
+	policyPkg = module + "/actors/policy"
 
 	// The methods with the option gateway have no Feature. This function has a branch for each.
 	deskDir    = "internal/service/signin"
@@ -140,7 +141,7 @@ func (c *code) index(pkg *packages.Package, file *ast.File) {
 
 func (c *code) function(f *types.Func, body piece) {
 	// What the kernel's machinery refuses is the same for all methods. Helpers such as Paging count.
-	if body.pkg.PkgPath != kernel || f.Exported() && f.Signature().Recv() == nil {
+	if !inKernel(body.pkg.PkgPath) || f.Exported() && f.Signature().Recv() == nil {
 		c.bodies[f] = body
 	}
 	if f.FullName() != deskAnswer {
@@ -208,9 +209,12 @@ func (c *code) part(pkg *packages.Package, call *ast.CallExpr) {
 	}
 }
 
+// inKernel reports whether an import path is that of package entity or policy.
+func inKernel(pkg string) bool { return pkg == kernel || pkg == policyPkg }
+
 // kernelCall returns the name of the kernel's function or method that is called, or "".
 func kernelCall(info *types.Info, call *ast.CallExpr) string {
-	if f := typeutil.Callee(info, call); f != nil && f.Pkg() != nil && f.Pkg().Path() == kernel {
+	if f := typeutil.Callee(info, call); f != nil && f.Pkg() != nil && inKernel(f.Pkg().Path()) {
 		return f.Name()
 	}
 	return ""

@@ -1,52 +1,14 @@
-package entity
+package policy
 
 import (
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 )
 
-func TestEachProfileIsValidAndHasItsName(t *testing.T) {
-	names := ProfileNames()
-	if want := []string{"kaliu", "baba", "easemob", "chatters", "dev", "bench"}; !slices.Equal(names, want) {
-		t.Errorf("ProfileNames = %q, want %q", names, want)
-	}
-	for _, name := range names {
-		p, ok := Profile(name)
-		if !ok || p.Name != name {
-			t.Errorf("Profile(%q) = %q, %v", name, p.Name, ok)
-		}
-		if err := p.Validate(); err != nil {
-			t.Errorf("profile %s: %v", name, err)
-		}
-	}
-	if _, ok := Profile("Kaliu"); ok {
-		t.Error("there is a profile that is not in the list")
-	}
-}
-
-func TestAKeyHasTheValueOfItsProfileUntilItIsSet(t *testing.T) {
-	p, _ := Profile("kaliu")
-	if got := TokenMaxTTL.Of(&p); got != 30*day {
-		t.Errorf("token_max_life is %v in kaliu, want 30 days", got)
-	}
-	dev, _ := Profile("dev")
-	if got := TokenMaxTTL.Of(&dev); got != 3660*day {
-		t.Errorf("token_max_life is %v in dev, want 3,660 days", got)
-	}
-	k := PolicyKeyOf("token_max_life")
-	if k.Owner != "actors/entity" || k.In("dev") != any(3660*day) || k.Value(&p) != any(30*day) {
-		t.Errorf("%+v is not what is known of it", k)
-	}
-	k.Set(&p, time.Hour)
-	if got := TokenMaxTTL.Of(&p); got != time.Hour || TokenLeeway.Of(&p) != 30*time.Second {
-		t.Errorf("token_max_life is %v once it was set to an hour, and token_leeway %v", got, TokenLeeway.Of(&p))
-	}
-}
-
 func TestValuesOutOfBoundsAreRefusedWithTheirKey(t *testing.T) {
+	const day = 24 * time.Hour
 	var keys policyKeys
 	rows := Int(declareIn(&keys, "a", "rows", 5, Setting[int]{Min: 1, Max: 10}))
 	wait := Duration(declareIn(&keys, "a", "wait", time.Minute, Setting[time.Duration]{Min: time.Second, Max: time.Hour}))
@@ -127,13 +89,5 @@ func TestThereAreNoMoreKeysThanAPolicyHasRoomFor(t *testing.T) {
 	}
 	if err := keys.check(); err == nil || !strings.Contains(err.Error(), "there are 257 policy keys; there can be 256") {
 		t.Error(err)
-	}
-}
-
-func TestToReadAKeyAllocatesNothing(t *testing.T) {
-	p, _ := Profile("dev")
-	v, sum := &View{policy: &p}, 0
-	if n := testing.AllocsPerRun(100, func() { sum += StepReads.Of(v) }); n != 0 || sum == 0 {
-		t.Errorf("it makes %v allocations", n)
 	}
 }

@@ -1,4 +1,4 @@
-package entity
+package policy
 
 import (
 	"errors"
@@ -45,7 +45,7 @@ func (keys policyKeys) check() error {
 }
 
 // wellDeclared returns an error if a declaration is incomplete.
-func (k *PolicyKey) wellDeclared() error {
+func (k *Key) wellDeclared() error {
 	_, isCount := k.kind.(int)
 	for _, profile := range slices.Concat(slices.Sorted(maps.Keys(k.in)), slices.Sorted(maps.Keys(k.promised))) {
 		if !slices.Contains(profiles, profile) {
@@ -62,3 +62,6 @@ func (k *PolicyKey) wellDeclared() error {
 	}
 	return nil
 }
+
+// CheckDeclarations returns an error for each invalid declaration of a key or a purpose.
+func CheckDeclarations() error { return errors.Join(allKeys.check(), allPurposes.check()) }

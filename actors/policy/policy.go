@@ -1,4 +1,15 @@
-package entity
+// Package policy holds a tenant's settings: limits, durations and switches that differ between
+// products, its terms of service, and the purposes that need a user's consent.
+//
+// A package declares each key next to the code that uses it, and reads it from a Tx, a View or a
+// Policy:
+//
+//	var maxPins = policy.NewInt("max_pins", 50, policy.Setting[int]{…})
+//
+//	if n >= maxPins.Of(tx) { … }
+//
+// A profile is a built-in set of values. A tenant's configuration picks one and overrides keys.
+package policy
 
 import (
 	"cmp"
@@ -119,9 +130,9 @@ func NewBool(name string, usual bool, s Setting[bool]) Bool {
 	return Bool(declare(name, usual, s))
 }
 
-// A PolicyKey is a declared key, for code that handles keys by name: the configuration and
+// A Key is a declared key, for code that handles keys by name: the configuration and
 // its documentation.
-type PolicyKey struct {
+type Key struct {
 	Name      string // in snake case
 	Unit      string // what a number counts
 	About     string // what it is for, to be read after the name
@@ -137,25 +148,25 @@ type PolicyKey struct {
 }
 
 // Value returns the key's value: an int, a time.Duration or a bool.
-func (k *PolicyKey) Value(p *Policy) any { return k.typed(p.values[k.number]) }
+func (k *Key) Value(p *Policy) any { return k.typed(p.values[k.number]) }
 
 // Set sets the key in a Policy that is not in use yet. The value must have the key's type.
-func (k *PolicyKey) Set(p *Policy, value any) { p.values[k.number] = toNumber(value) }
+func (k *Key) Set(p *Policy, value any) { p.values[k.number] = toNumber(value) }
 
 // In returns the value in a profile.
-func (k *PolicyKey) In(profile string) any { return k.typed(k.value(profile)) }
+func (k *Key) In(profile string) any { return k.typed(k.value(profile)) }
 
 // Bounds returns the smallest and the largest value.
-func (k *PolicyKey) Bounds() (least, most any) { return k.typed(k.least), k.typed(k.most) }
+func (k *Key) Bounds() (least, most any) { return k.typed(k.least), k.typed(k.most) }
 
-func (k *PolicyKey) value(profile string) int64 {
+func (k *Key) value(profile string) int64 {
 	if n, ok := k.in[profile]; ok {
 		return n
 	}
 	return k.usual
 }
 
-func (k *PolicyKey) typed(n int64) any {
+func (k *Key) typed(n int64) any {
 	switch k.kind.(type) {
 	case int:
 		return int(n)
@@ -183,7 +194,7 @@ func toNumber(value any) int64 {
 }
 
 // validate returns what is wrong with the key's value in a policy.
-func (k *PolicyKey) validate(p *Policy) error {
+func (k *Key) validate(p *Policy) error {
 	n := p.values[k.number]
 	unlimited := k.unlimited() && n == int64(Unlimited)
 	if _, isSwitch := k.kind.(bool); !isSwitch && !unlimited && (n < k.least || n > k.most && !k.unlimited()) {
@@ -199,24 +210,25 @@ func (k *PolicyKey) validate(p *Policy) error {
 }
 
 // beyond reports whether a value is larger than another one.
-func (k *PolicyKey) beyond(n, most int64) bool {
-	if !k.isSpan() || n >= 0 && most >= 0 {
+func (k *Key) beyond(n, most int64) bool {
+	if !k.IsDuration() || n >= 0 && most >= 0 {
 		return n > most
 	}
 	return n == int64(Unlimited) && most != int64(Unlimited)
 }
 
 // unlimited reports whether the value may be Unlimited.
-func (k *PolicyKey) unlimited() bool {
-	return k.isSpan() && k.most == int64(Unlimited)
+func (k *Key) unlimited() bool {
+	return k.IsDuration() && k.most == int64(Unlimited)
 }
 
-func (k *PolicyKey) isSpan() bool {
+// IsDuration reports whether the key's value is a time.Duration.
+func (k *Key) IsDuration() bool {
 	_, ok := k.kind.(time.Duration)
 	return ok
 }
 
-func (k *PolicyKey) spell(n int64) string {
+func (k *Key) spell(n int64) string {
 	if _, isCount := k.kind.(int); isCount {
 		return strconv.FormatInt(n, 10)
 	}
@@ -227,7 +239,7 @@ func (k *PolicyKey) spell(n int64) string {
 }
 
 // policyKeys has declared keys, indexed by their numbers.
-type policyKeys []*PolicyKey
+type policyKeys []*Key
 
 // allKeys has the keys of all packages of the program. It does not change after their
 // initialization.
@@ -248,7 +260,7 @@ func owner() string {
 }
 
 func declareIn[T int | time.Duration | bool](keys *policyKeys, owner, name string, usual T, s Setting[T]) uint8 {
-	k := &PolicyKey{
+	k := &Key{
 		Name: name, Unit: s.Unit, About: s.About, Owner: owner, ServerSet: s.ServerSet,
 		number: uint8(len(*keys)), kind: *new(T), least: toNumber(s.Min), most: toNumber(s.Max), usual: toNumber(usual),
 		in: map[string]int64{}, promised: map[string][2]int64{},
@@ -266,14 +278,14 @@ func declareIn[T int | time.Duration | bool](keys *policyKeys, owner, name strin
 	return k.number
 }
 
-// PolicyKeys returns the keys of all packages, grouped by package, in the order of their
+// Keys returns the keys of all packages, grouped by package, in the order of their
 // declarations.
-func PolicyKeys() []*PolicyKey {
-	return slices.SortedStableFunc(slices.Values(allKeys), func(a, b *PolicyKey) int { return cmp.Compare(a.Owner, b.Owner) })
+func Keys() []*Key {
+	return slices.SortedStableFunc(slices.Values(allKeys), func(a, b *Key) int { return cmp.Compare(a.Owner, b.Owner) })
 }
 
-// PolicyKeyOf returns the key with a name, or nil.
-func PolicyKeyOf(name string) *PolicyKey {
+// KeyOf returns the key with a name, or nil.
+func KeyOf(name string) *Key {
 	for _, k := range allKeys {
 		if k.Name == name {
 			return k
@@ -307,4 +319,19 @@ func (keys policyKeys) validate(p *Policy) error {
 		errs = append(errs, k.validate(p))
 	}
 	return errors.Join(errs...)
+}
+
+// Assistant returns the tenant's assistant with a user id, or nil.
+func (p *Policy) Assistant(userID string) *pb.AssistantItem {
+	if i := slices.IndexFunc(p.Assistants, func(a *pb.AssistantItem) bool { return a.UserId == userID }); i >= 0 {
+		return p.Assistants[i]
+	}
+	return nil
+}
+
+// A PushProviders says which providers of notifications a tenant has configured. Web Push needs no configuration.
+type PushProviders struct {
+	FCM, APNs, Webhook bool
+	// PlainHTTP allows endpoints of Web Push without TLS.
+	PlainHTTP bool
 }
