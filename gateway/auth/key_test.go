@@ -186,16 +186,16 @@ var badKeySets = map[string]string{
 	`{"keys":[{"kty":"new"}]}`: "no key for",
 	`{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}`:                                               "a file of its own",
 	`{"keys":[{"kty":"OKP","crv":"Ed25519","x":"AA","d":"AA"}]}`:                            "private key",
-	`{"keys":[{"kty":"OKP","crv":"Ed25519","x":"AA"}]}`:                                     "has 1",
+	`{"keys":[{"kty":"OKP","crv":"Ed25519","x":"AA"}]}`:                                     "must be 32 bytes",
 	`{"keys":[{"kty":"OKP","crv":"Ed25519","x":"=="}]}`:                                     "base64url",
-	`{"keys":[{"kty":"EC","crv":"P-256","x":"AA"}]}`:                                        "member y",
-	`{"keys":[{"kty":"EC","crv":"P-256","x":"AA","y":"AA"}]}`:                               "32 bytes",
-	`{"keys":[{"kty":"RSA","n":"AQAB"}]}`:                                                   "member e",
+	`{"keys":[{"kty":"EC","crv":"P-256","x":"AA"}]}`:                                        "missing x/y",
+	`{"keys":[{"kty":"EC","crv":"P-256","x":"AA","y":"AA"}]}`:                               "wrong length",
+	`{"keys":[{"kty":"RSA","n":"AQAB"}]}`:                                                   "missing n/e",
 	`{"keys":[{"kty":"RSA","n":"AQAB","e":"AQAB"}]}`:                                        "17 bits",
 	`{"keys":[{"kty":"RSA","n":"AQAB","e":"AQABAQAB"}]}`:                                    "too long",
 	`{"keys":[` + strings.Repeat(`{},`, MaxJWKSKeys) + `{}]}`:                               "at most 100",
 	`{"keys":[{"kid":"` + strings.Repeat("k", maxKidBytes+1) + `"}]}`:                       "longer than",
-	`{"keys":[{"kty":"EC","crv":"P-256","x":"` + zeros(32) + `","y":"` + zeros(32) + `"}]}`: "point",
+	`{"keys":[{"kty":"EC","crv":"P-256","x":"` + zeros(32) + `","y":"` + zeros(32) + `"}]}`: "curve",
 }
 
 func zeros(n int) string { return b64(make([]byte, n)) }
