@@ -1,99 +1,114 @@
-# One line per target; CI calls the same targets a person does. `make help` lists them.
-.PHONY: help run cluster build test check lint feature unit race sim cluster-sim cluster-faults soak attack clients browsers docs pictures fuzz bench compare generate fresh web tools nightly clean
+# `make help` lists the targets. CI runs the same ones.
 SHELL := /bin/bash
-GO ?= go
-STATICCHECK := $(GO) run -modfile internal/tools/go.mod honnef.co/go/tools/cmd/staticcheck
+MAKEFLAGS += --no-print-directory
+.NOTPARALLEL:
+.PHONY: $(shell sed -n 's/^\([a-z-]*\): .*/\1/p' Makefile)
 
-help:     ## this list
-	@grep -hE '^[a-z-]+: .*##' $(MAKEFILE_LIST) | sed 's/:.*##/\t/' | expand -t 12
+SCRIPTS := internal/tools/scripts
+MODULE := $(shell sed -n 's/^module //p' go.mod)
 
-run:      ## build, then start a server with a small town in it; its store is in ./data
-	@internal/tools/scripts/build
+# Build, lint and test use the same flags, so that they share Go's build cache. Debug information
+# is a quarter of the build time, and is only kept with DEBUG=1.
+NO_DEBUG := -gcflags=$(MODULE)/...=-dwarf=false -ldflags=-w
+export GOFLAGS := $(shell go env GOFLAGS) -trimpath '-toolexec=env GOGC=400' $(if $(DEBUG),,$(NO_DEBUG))
+
+# Only tests are compiled with mutants. `make lint` runs vet.
+export TEST_FLAGS := -tags mutants -vet off -count 1 -parallel 6
+GO_TEST := go test $(TEST_FLAGS)
+
+help: ## list the targets
+	@grep -hE '^[a-z-]+: .*##' Makefile | sed 's/:.*##/\t/' | expand -t 15
+
+run: build ## start a server with demo data, stored in ./data
 	@exec bin/kith dev --keep
 
-cluster:  ## the same town on three nodes behind one address, with keys that kill them
-	@internal/tools/scripts/build
+cluster: build ## start the demo on three nodes that you can kill and restart
 	@exec bin/kith dev --nodes 3
 
-build:    ## build bin/kith
-	@internal/tools/scripts/build
+build: ## build bin/kith; DEBUG=1 keeps debug information
+	@$(SCRIPTS)/build
 
-test:     ## everything that CI runs; installs node, npm, chromium, khal, aiosmtpd, systemd through apt when it is root
-	@internal/tools/scripts/test
+generate: ## regenerate code and the API reference from the .proto files
+	cd internal/tools && go run ./generate -root ../..
 
-check: lint fresh ## what needs no running server: format, vet, staticcheck, generated code
+web: ## rebuild web/dist from web/src
+	@$(SCRIPTS)/web
 
-lint:     ## gofmt, vet, staticcheck
-	@internal/tools/scripts/lint
+check: lint check-generated ## run the static checks of the Go code
 
-feature: generate ## the tests that every feature has to pass; ONLY=polls makes it quick
-	$(GO) test ./actors/feature -run 'Test(EveryFeatureAgrees|Scripts|WhoSeesWhat|EachRowElsewhere|StrangersLearnNothing|TwoTenants|NoCallGives|EveryCallSurvives|OtherMethodsTake)|TestWhatOthersNotice/^$(ONLY)'
-	$(GO) test ./actors ./actors/pb ./internal/legal ./internal/export ./docs ./internal/config -run 'Test(TheRepository|Numbers|Each|EveryMethod|TheReference|NoQuota|TheTableOfKeys|TheListNames)'
+lint: ## run gofmt, go vet and staticcheck
+	@$(SCRIPTS)/lint
 
-unit:     ## all Go tests of this module
-	$(GO) test ./...
+check-generated: ## fail if generated code is out of date
+	cd internal/tools && go run ./generate -root ../.. -check
 
-race:     ## the same under the race detector
-	$(GO) test -race ./...
+feature: generate ## test one feature: ONLY=polls
+	$(GO_TEST) ./test/features -run 'TestScripts|TestAllFeatures'
 
-sim:      ## crash simulation for two minutes; FOR=10m for more, FIRST=n for the seeds from n on
-	$(GO) test ./actors/feature -run 'TestCrash$$|TestPlanted' -count 1 -timeout 0 -for $(or $(FOR),2m) $(if $(FIRST),-first $(FIRST)) -v
+test: ## run the checks and the fast tests; do this before each commit
+	@$(SCRIPTS)/test fast
 
-cluster-sim: ## simulated clusters with faults, each test for a minute; FOR=10m for more, FIRST=n for the seeds from n on
-	$(GO) test ./actors/cluster/raft ./actors/cluster -run TestSimulated -count 1 -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
+test-slow: ## run the tests that the last `make test` left out
+	@$(SCRIPTS)/test slow
 
-cluster-faults: build ## three real nodes under load, through a thousand faults; needs root; FAULTS=n, ONLY=kill,pause, SEED=n
-	$(GO) build -o bin/kith-faults ./loadtest/faults
+test-all: ## run everything that CI runs: test, then test-slow
+	@$(MAKE) --keep-going test test-slow
+
+nightly: ## run all Go tests under the race detector, long simulations, fuzzing and the soak test
+	@$(MAKE) --keep-going race sim cluster-sim fuzz soak FOR=$(or $(FOR),1h) FUZZTIME=$(or $(FUZZTIME),5m)
+
+unit: ## run Go tests: PKG=./storage ONLY=TestPurge
+	$(GO_TEST) -timeout 30m -run '$(value ONLY)' $(or $(PKG),./...)
+
+race: ## the same under the race detector
+	$(GO_TEST) -race -timeout 4h -run '$(value ONLY)' $(or $(PKG),./...)
+
+clients: build ## test with unmodified third-party clients
+	@$(SCRIPTS)/test clients
+
+browsers: build ## run the browser tests; ONLY="quote" selects by name
+	@$(SCRIPTS)/test browsers $(if $(ONLY),--test-name-pattern="$(ONLY)")
+
+docs: build ## run the code in the guides and the API reference
+	@$(SCRIPTS)/test guides
+
+screenshots: build ## take a screenshot of every screen; ONLY="poll" selects by name
+	@$(SCRIPTS)/npm-install web
+	@ONLY="$(ONLY)" node web/test/screenshots.mjs
+
+sim: ## run the crash simulation with new seeds; FOR=10m, FIRST=seed
+	$(GO_TEST) ./test/features -run 'TestCrash$$' -timeout 0 -for $(or $(FOR),2m) -first $(or $(FIRST),$$(date +%s)000) -v
+
+cluster-sim: ## simulate clusters with faults; FOR=10m, FIRST=seed
+	$(GO_TEST) ./actors/cluster/raft ./actors/cluster -run TestSimulated -timeout 0 -for $(or $(FOR),1m) -first $(or $(FIRST),$$(date +%s)000) -v
+
+cluster-faults: build ## inject faults into three real nodes under load; needs root; FAULTS=n, ONLY=kill,pause, SEED=n
+	go build -o bin/kith-faults ./loadtest/faults
 	bin/kith-faults -kith bin/kith -faults $(or $(FAULTS),1000) -only '$(ONLY)' -seed $(or $(SEED),0)
 
-soak:     ## a simulated town over four months, with a steady load; PERDAY=n calls a day
-	$(GO) test ./actors/feature -run 'TestSoak$$' -count 1 -timeout 0 -perday $(or $(PERDAY),1000) -v
+soak: ## simulate four months of steady load; PERDAY=n calls a day
+	$(GO_TEST) ./test/features -run 'TestSoak$$' -timeout 0 -perday $(or $(PERDAY),1000) -v
 
-attack:   ## attack people nearby, and write what was achieved to geo/ATTACK.md
-	@internal/tools/scripts/attack
+attack: ## try to locate nearby users, and write the result to geo/ATTACK.md
+	@$(SCRIPTS)/attack
 
-nightly:  ## crash simulation for hours
-	$(MAKE) sim FOR=8h
+fuzz: ## run each fuzz target for 30 s; FUZZTIME=10m
+	@$(SCRIPTS)/fuzz $(or $(FUZZTIME),30s)
 
-clients:  ## real clients against the built binary
-	@internal/tools/scripts/clients
-
-browsers: ## people in browsers against the built binary; ONLY="quote" for some of the stories
-	@internal/tools/scripts/browsers $(if $(ONLY),--test-name-pattern="$(ONLY)")
-
-docs:     ## the code in the guides and in the API reference, against the built binary
-	@internal/tools/scripts/docs
-
-pictures: ## a picture of every screen of the web client, to look at; ONLY="poll" for some of them
-	@ONLY="$(ONLY)" node web/test/pictures.mjs
-
-fuzz:     ## every fuzz target for 30 s each; FUZZTIME=10m for more
-	@internal/tools/scripts/fuzz $(or $(FUZZTIME),30s)
-
-bench:    ## where each microsecond of a message goes
-	$(GO) test ./bench -run '^$$' -bench 'Message|Stages|Decode|NewCall|SocketWrite|Followers' -benchmem -benchtime 400000x
-	$(GO) test ./bench -run '^$$' -bench 'Login|People|May|Nearby|Encounter' -benchtime 200x
-	$(GO) test ./bench ./test/server -run '^$$' -bench 'Dialogs|Invite|Open|Refresh|Passwords' -benchtime 10x
-	$(GO) test ./test/server -run '^$$' -bench Crowd -benchtime 20x
-	$(GO) test ./actors/cluster -run '^$$' -bench Entry
-	@internal/tools/scripts/build
+bench: build ## run the benchmarks
+	go test ./bench -run '^$$' -bench 'Message|Stages|Decode|NewCall|SocketWrite|Consumers' -benchmem -benchtime 400000x
+	go test ./bench -run '^$$' -bench 'Login|People|May|Nearby|Encounter' -benchtime 200x
+	go test ./bench ./test/server -run '^$$' -bench 'Dialogs|Invite|Open|Refresh|Passwords' -benchtime 10x
+	go test ./test/server -run '^$$' -bench Crowd -benchtime 20x
+	go test ./actors/cluster -run '^$$' -bench Entry
 	bin/kith load direct --spawn --inflight 8
 	bin/kith load direct --spawn --inflight 1 --echo
 	node web/test/bench.mjs
-	$(GO) test ./gateway/... ./actors/... ./storage/... -run '^$$' -bench . -benchmem
+	go test ./gateway/... ./internal/... ./actors/... ./storage/... ./test/features -run '^$$' -bench . -benchmem
 
-compare:  build ## Kith and its peers side by side, in about ten minutes; FLAGS="--servers kith,nats" for less; see bench/peers
-	cd bench/peers && $(GO) build -trimpath -o ../../bin/kith-compare .
+compare: build ## compare Kith with other servers (bench/peers); FLAGS="--servers kith,nats"
+	cd bench/peers && go build -o ../../bin/kith-compare .
 	bin/kith load compare --out bin/compare $(FLAGS)
 
-generate: ## generated code, from the .proto files; and what /docs says of each method, from its handler
-	cd internal/tools && $(GO) run ./generate -root ../..
-
-web:      ## the built web client, from web/src; needs node 20.19 or newer
-	@internal/tools/scripts/web
-
-fresh:    ## fail if generated code is not fresh
-	cd internal/tools && $(GO) run ./generate -root ../.. -check
-
-clean:    ## what was built
-	rm -rf bin test/clients/node_modules web/node_modules
+clean: ## remove binaries, test results and npm packages
+	rm -rf bin {web,test/clients,test/docs}/node_modules

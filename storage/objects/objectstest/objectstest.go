@@ -44,9 +44,12 @@ func S3(t testing.TB) objects.S3Config {
 	return NewServer(t).Config
 }
 
-// NewServer starts a server.
+// NewServer starts a server. Under -short it skips the test, because the first use builds the server.
 func NewServer(t testing.TB) *Server {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("slow: needs the S3 server")
+	}
 	root := t.TempDir()
 	s := &Server{t: t, root: root, Dir: filepath.Join(root, "buckets", "kith")}
 	free, err := net.Listen("tcp", "127.0.0.1:0")
