@@ -127,7 +127,7 @@ func (s *Server) servePublic(x *exchange, sites []Site, place *pb.FilePlace, cli
 		if x.caller, x.place = ratelimit.AnonymousCaller(site.Tenant, from), place; place.Ref != "" {
 			p = s.servePublicImage(x)
 		} else {
-			p = s.servePublicPage(x, &publicpages.Visit{Origin: site.origin(), Client: client})
+			p = s.servePublicPage(x, &publicpages.Request{Origin: site.origin(), Client: client})
 		}
 		if p == nil || p.Status == fasthttp.StatusTooManyRequests || p.Status >= fasthttp.StatusInternalServerError {
 			return p
@@ -136,10 +136,10 @@ func (s *Server) servePublic(x *exchange, sites []Site, place *pb.FilePlace, cli
 	return x.pageNotFound()
 }
 
-func (s *Server) servePublicPage(x *exchange, visit *publicpages.Visit) *problem {
+func (s *Server) servePublicPage(x *exchange, visit *publicpages.Request) *problem {
 	var failed *problem
 	visit.Tribe, visit.Seq, visit.After, visit.Language = x.place.ConversationId, x.place.Seq, string(x.ctx.QueryArgs().Peek("after")), x.language()
-	visit.Ask = func(req proto.Message) (reply proto.Message, refused *entity.Error) {
+	visit.Query = func(req proto.Message) (reply proto.Message, refused *entity.Error) {
 		c, refused := s.registry.NewInternalCall(x.caller, req)
 		if refused != nil {
 			failed = refusal(refused)
@@ -201,7 +201,7 @@ func (x *exchange) unchanged(tag string) bool {
 func (x *exchange) pageNotFound() *problem {
 	x.html()
 	x.ctx.SetStatusCode(fasthttp.StatusNotFound)
-	x.ctx.SetBody(publicpages.Missing(x.language()))
+	x.ctx.SetBody(publicpages.NotFoundPage(x.language()))
 	return nil
 }
 

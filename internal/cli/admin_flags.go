@@ -25,9 +25,9 @@ type AdminFlags struct {
 	Addr string   `placeholder:"HOST:PORT" help:"Internal address of the server (listen.internal; default: 127.0.0.1:8002)."`
 }
 
-// ask sends a request with a JSON body to the internal listener, and decodes the response
+// call sends a request with a JSON body to the internal listener, and decodes the response
 // into answer.
-func (f *AdminFlags) ask(ctx context.Context, verb, path string, body, answer any) (err error) {
+func (f *AdminFlags) call(ctx context.Context, verb, path string, body, answer any) (err error) {
 	resp, err := f.send(ctx, verb, path, body)
 	if err != nil {
 		return err

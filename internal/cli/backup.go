@@ -38,7 +38,7 @@ func (c *BackupCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is Run with explicit inputs and outputs.
 func (c *BackupCmd) Execute(out io.Writer) error {
 	var done httpapi.BackupResult
-	if err := c.ask(context.Background(), http.MethodPost, "/admin/backup", httpapi.BackupRequest{Dir: c.Name}, &done); err != nil {
+	if err := c.call(context.Background(), http.MethodPost, "/admin/backup", httpapi.BackupRequest{Dir: c.Name}, &done); err != nil {
 		return err
 	}
 	if c.JSON {

@@ -16,8 +16,8 @@ import (
 // people are for trying out a new server.
 var people = []string{"ann", "bob", "cat"}
 
-// A welcome is what a node says when it is ready.
-type welcome struct {
+// A banner is what a node says when it is ready.
+type banner struct {
 	WebSocket string `json:"websocket"`
 	TCP       string `json:"tcp,omitempty"`
 	HTTP      string `json:"http"`
@@ -27,10 +27,10 @@ type welcome struct {
 	docs     string
 }
 
-// welcome says that the node is ready: to a person with addresses to open in a browser, to
+// printBanner says that the node is ready: to a person with addresses to open in a browser, to
 // whoever else looks with those of its doors.
-func (c *ServeCmd) welcome(out io.Writer, n *server.Node) error {
-	w := welcome{
+func (c *ServeCmd) printBanner(out io.Writer, n *server.Node) error {
+	w := banner{
 		WebSocket: n.WebSocketURL(),
 		HTTP:      n.HTTPURL(),
 		Internal:  "http://" + n.InternalPort.Addr().String(),
@@ -49,11 +49,11 @@ func (c *ServeCmd) welcome(out io.Writer, n *server.Node) error {
 	if links == "" {
 		return w.print(out)
 	}
-	if n.Config.Mailbox != nil && n.Config.HasAccounts(trialTenant(n, out)) {
+	if n.Config.Mailbox != nil && n.Config.HasAccounts(demoTenant(n, out)) {
 		links += "\nOr sign up at " + n.SignInURL() + " with any address; its code appears here.\n"
 	}
 	_, err := fmt.Fprintf(out, "\nKith is ready. Open it in a browser, each tab as somebody else:\n\n%s\n%sCtrl-C stops it.\n",
-		links+w.docs, c.suggestions(n.Config, trialTenant(n, out)))
+		links+w.docs, c.suggestions(n.Config, demoTenant(n, out)))
 	return err
 }
 
@@ -62,7 +62,7 @@ func (c *ServeCmd) suggestions(cfg config.Config, tenant string) string {
 	flags := ""
 	add := func(flag, prefix, value string) {
 		if value != "" {
-			flags += " " + flag + " " + shellWord(prefix+value)
+			flags += " " + flag + " " + shellQuote(prefix+value)
 		}
 	}
 	add("--config", "", c.File)
@@ -86,16 +86,16 @@ func (c *ServeCmd) suggestions(cfg config.Config, tenant string) string {
 
 var plainWord = regexp.MustCompile(`^[\w./:=,@+-]+$`)
 
-// shellWord returns text in a form that a shell takes as one word.
-func shellWord(text string) string {
+// shellQuote returns text in a form that a shell takes as one word.
+func shellQuote(text string) string {
 	if plainWord.MatchString(text) {
 		return text
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-func (w *welcome) print(out io.Writer) error {
-	tcp := w.TCP
+func (b *banner) print(out io.Writer) error {
+	tcp := b.TCP
 	if tcp == "" {
 		tcp = "closed; --listen-tcp opens it"
 	}
@@ -107,6 +107,6 @@ Kith %s is ready.
   HTTP        %s
   Internal    %s   (/healthz /readyz /version)
   Operator    %s   (and /metrics /debug/pprof/)
-%s`, server.Version, w.WebSocket, tcp, w.HTTP, w.Internal, w.operator, w.docs)
+%s`, server.Version, b.WebSocket, tcp, b.HTTP, b.Internal, b.operator, b.docs)
 	return err
 }

@@ -22,7 +22,7 @@ import (
 
 // CallCmd calls a method of a running server, or lists them.
 type CallCmd struct {
-	DoorFlags
+	ClientFlags
 
 	Method  string        `arg:"" optional:"" help:"Method, for example Messages.Send. A service and a dot (Messages.) lists its methods; nothing lists all."`
 	Request string        `arg:"" optional:"" help:"Request in JSON; - reads it from standard input. Default: {}."`
@@ -183,7 +183,7 @@ func unknownMethod(name string, all httpapi.MethodList) error {
 		names[i] = m.Name
 	}
 	text := fmt.Sprintf("there is no method %s", name)
-	if near := similar(name, names); len(near) > 0 {
+	if near := similarNames(name, names); len(near) > 0 {
 		text += "; did you mean " + strings.Join(near, " or ") + "?"
 	} else {
 		text += "; `kith call` lists those that there are"
@@ -191,9 +191,9 @@ func unknownMethod(name string, all httpapi.MethodList) error {
 	return usage(text)
 }
 
-// similar returns the candidates that name may have been meant for, the nearest
+// similarNames returns the candidates that name may have been meant for, the nearest
 // first: in another case, with a typing error, or without the service.
-func similar(name string, candidates []string) []string {
+func similarNames(name string, candidates []string) []string {
 	low := strings.ToLower(name)
 	type distant struct {
 		name  string
@@ -203,7 +203,7 @@ func similar(name string, candidates []string) []string {
 	for _, c := range candidates {
 		other := strings.ToLower(c)
 		_, method, _ := strings.Cut(other, ".")
-		n := config.Edits(low, other)
+		n := config.EditDistance(low, other)
 		if method == low || strings.HasPrefix(other, low) {
 			n = min(n, 1)
 		}

@@ -22,7 +22,7 @@ func TestAMethodIsCalledAtEveryDoor(t *testing.T) {
 	conversation := s.OpenDirect(t)
 	for _, address := range []string{s.HTTPURL(), s.Socket.Addr(socket.HTTP).String(), "ws://" + s.WebSocketAddr(), "ws://" + s.WebSocketAddr() + wire.SocketPath} {
 		var out bytes.Buffer
-		c := CallCmd{DoorFlags: s.userFlags("ann", address), Method: "Directs.Open", Request: "-", JSON: true, Timeout: servertest.Timeout}
+		c := CallCmd{ClientFlags: s.userFlags("ann", address), Method: "Directs.Open", Request: "-", JSON: true, Timeout: servertest.Timeout}
 		must(t, c.Execute(strings.NewReader(`{"user_id":"bob"}`), &out))
 		if want := `{"conversation_id":` + conversation.String() + "}\n"; out.String() != want {
 			t.Errorf("%s: %q, want %q", address, out.String(), want)
@@ -33,7 +33,7 @@ func TestAMethodIsCalledAtEveryDoor(t *testing.T) {
 func TestAReplyIsPrintedForPeople(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	var out bytes.Buffer
-	c := CallCmd{DoorFlags: s.userFlags("ann", s.HTTPURL()), Method: "Directs.Open", Request: `{"user_id":"bob"}`, Timeout: servertest.Timeout}
+	c := CallCmd{ClientFlags: s.userFlags("ann", s.HTTPURL()), Method: "Directs.Open", Request: `{"user_id":"bob"}`, Timeout: servertest.Timeout}
 	must(t, c.Execute(nil, &out))
 	if !strings.HasPrefix(out.String(), "{\n  \"conversation_id\": ") || strings.Contains(out.String(), "\x1b") {
 		t.Errorf("printed %q", out.String())
@@ -45,7 +45,7 @@ func TestWhatCannotBeCalledSaysWhyAndEndsWithItsCode(t *testing.T) {
 	stopped := s.userFlags("ann", "http://127.0.0.1:1")
 	for _, c := range []struct {
 		name, method, request string
-		flags                 DoorFlags
+		flags                 ClientFlags
 		code                  int
 		want                  string
 	}{
@@ -53,10 +53,10 @@ func TestWhatCannotBeCalledSaysWhyAndEndsWithItsCode(t *testing.T) {
 			"not_found: there is no such conversation"},
 		{"and by the other door", "Messages.Send", `{"conversation_id":7,"content":{"text":{"text":"hi"}}}`, s.userFlags("ann", "ws://"+s.WebSocketAddr()), exitRefused,
 			"not_found: there is no such conversation"},
-		{"a token that is none", "Dialogs.List", ``, DoorFlags{Addr: s.HTTPURL(), Token: "hello"}, exitRefused, "unauthorized: "},
+		{"a token that is none", "Dialogs.List", ``, ClientFlags{Addr: s.HTTPURL(), Token: "hello"}, exitRefused, "unauthorized: "},
 		{"nobody is there", "Dialogs.List", ``, stopped, exitError, "reach the server: dial tcp 127.0.0.1:1: connect: connection refused"},
 		{"no server of ours", "Dialogs.List", ``, s.userFlags("ann", "http://"+s.InternalPort.Addr().String()), exitRefused, "unsupported: there is no such page"},
-		{"nobody calls", "Dialogs.List", ``, DoorFlags{Addr: s.HTTPURL()}, exitUsage, "specify a user: with --as USER"},
+		{"nobody calls", "Dialogs.List", ``, ClientFlags{Addr: s.HTTPURL()}, exitUsage, "specify a user: with --as USER"},
 		{"a typing error", "Messages.Sent", ``, stopped, exitUsage, "there is no method Messages.Sent; did you mean Messages.Send"},
 		{"another case", "messages.send", ``, stopped, exitUsage, "did you mean Messages.Send"},
 		{"no service", "Send", ``, stopped, exitUsage, "did you mean Messages.Send"},
@@ -68,7 +68,7 @@ func TestWhatCannotBeCalledSaysWhyAndEndsWithItsCode(t *testing.T) {
 		{"no address", "Dialogs.List", ``, s.userFlags("ann", "http://"), exitUsage, "is invalid; examples are"},
 	} {
 		var out bytes.Buffer
-		cmd := CallCmd{DoorFlags: c.flags, Method: c.method, Request: c.request, Timeout: servertest.Timeout}
+		cmd := CallCmd{ClientFlags: c.flags, Method: c.method, Request: c.request, Timeout: servertest.Timeout}
 		err := cmd.Execute(nil, &out)
 		if err == nil || ExitCode(err) != c.code || !strings.Contains(err.Error(), c.want) || out.Len() > 0 {
 			t.Errorf("%s: %v (exit code %d), printed %q, want %d and %q", c.name, err, ExitCode(err), out.String(), c.code, c.want)
@@ -81,7 +81,7 @@ func TestCommandsAreGivenARequestID(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	create := func(request string, reply any) {
 		var out bytes.Buffer
-		c := CallCmd{DoorFlags: s.userFlags("ann", s.HTTPURL()), Method: "Groups.Create", Request: request, JSON: true, Timeout: servertest.Timeout}
+		c := CallCmd{ClientFlags: s.userFlags("ann", s.HTTPURL()), Method: "Groups.Create", Request: request, JSON: true, Timeout: servertest.Timeout}
 		must(t, c.Execute(nil, &out))
 		must(t, json.Unmarshal(out.Bytes(), reply))
 	}
@@ -131,7 +131,7 @@ func TestTheTokenOfTheEnvironmentIsUsed(t *testing.T) {
 	token, err := ann.token()
 	must(t, err)
 	t.Setenv(config.EnvToken, token)
-	c := CallCmd{DoorFlags: DoorFlags{Addr: s.HTTPURL()}, Method: "Devices.List", JSON: true, Timeout: servertest.Timeout}
+	c := CallCmd{ClientFlags: ClientFlags{Addr: s.HTTPURL()}, Method: "Devices.List", JSON: true, Timeout: servertest.Timeout}
 	var out bytes.Buffer
 	must(t, c.Execute(nil, &out))
 	if !strings.Contains(out.String(), `"device_id":"cli"`) {
@@ -160,7 +160,7 @@ func TestNoTokenGoesToWhoeverHasThePortOfAStoppedServer(t *testing.T) {
 
 func TestACallThatTakesTooLongSaysSo(t *testing.T) {
 	s := startServer(t, t.TempDir())
-	c := CallCmd{DoorFlags: s.userFlags("ann", s.HTTPURL()), Method: "Dialogs.List", Timeout: time.Nanosecond}
+	c := CallCmd{ClientFlags: s.userFlags("ann", s.HTTPURL()), Method: "Dialogs.List", Timeout: time.Nanosecond}
 	if err := c.Execute(nil, &bytes.Buffer{}); err == nil || !strings.Contains(err.Error(), "it may have been executed") {
 		t.Errorf("after a nanosecond: %v", err)
 	}

@@ -16,8 +16,8 @@ import (
 	"kith/loadtest/exit"
 )
 
-// DoorFlags select the server and the user for a command.
-type DoorFlags struct {
+// ClientFlags select the server and the user for a command.
+type ClientFlags struct {
 	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the server, for its addresses and keys. Default: $$KITH_CONFIG, or none."`
 	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Data folder of the server, for --as (data_dir; default: data)."`
 	Set     []string `name:"set" sep:"none" placeholder:"KEY=VALUE" help:"Any setting of the server by its key. Can be repeated."`
@@ -36,12 +36,12 @@ type DoorFlags struct {
 const callTTL = "1h"
 
 // cfg returns the configuration of the server.
-func (f *DoorFlags) cfg() (config.Config, error) {
+func (f *ClientFlags) cfg() (config.Config, error) {
 	return config.Load(config.Flags{File: f.File, DataDir: f.DataDir, Set: f.Set}, os.Environ())
 }
 
 // token returns a token to connect with.
-func (f *DoorFlags) token() (string, error) {
+func (f *ClientFlags) token() (string, error) {
 	given := f.Token
 	if given == "" && f.As == "" {
 		given = os.Getenv(config.EnvToken)
@@ -64,7 +64,7 @@ func (f *DoorFlags) token() (string, error) {
 
 // address returns the URL of the server. Without --addr it is the address for a scheme, http
 // or ws, from the configuration.
-func (f *DoorFlags) address(scheme string) (*url.URL, error) {
+func (f *ClientFlags) address(scheme string) (*url.URL, error) {
 	given := f.Addr
 	if given == "" {
 		cfg, err := f.cfg()
@@ -93,7 +93,7 @@ func (f *DoorFlags) address(scheme string) (*url.URL, error) {
 }
 
 // call calls a method with a JSON request, over HTTP, WebSocket or TCP.
-func (f *DoorFlags) call(ctx context.Context, method string, request []byte) ([]byte, error) {
+func (f *ClientFlags) call(ctx context.Context, method string, request []byte) ([]byte, error) {
 	u, err := f.address("http")
 	if err != nil {
 		return nil, err

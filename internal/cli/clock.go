@@ -37,7 +37,7 @@ func (c *ClockShowCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is Run with explicit inputs and outputs.
 func (c *ClockShowCmd) Execute(out io.Writer) error {
 	var clock httpapi.Clock
-	if err := c.ask(context.Background(), http.MethodGet, "/admin/clock", nil, &clock); err != nil {
+	if err := c.call(context.Background(), http.MethodGet, "/admin/clock", nil, &clock); err != nil {
 		return err
 	}
 	return printClock(out, clock, c.JSON)
@@ -62,7 +62,7 @@ func (c *ClockAcceptCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is Run with explicit inputs and outputs.
 func (c *ClockAcceptCmd) Execute(out io.Writer) error {
 	var clock httpapi.Clock
-	if err := c.ask(context.Background(), http.MethodPost, "/admin/clock/accept", struct{}{}, &clock); err != nil {
+	if err := c.call(context.Background(), http.MethodPost, "/admin/clock/accept", struct{}{}, &clock); err != nil {
 		return err
 	}
 	return printClock(out, clock, c.JSON)

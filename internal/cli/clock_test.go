@@ -23,11 +23,11 @@ func TestAnOperatorAcceptsTheClockOfARunningServer(t *testing.T) {
 	db, err := storage.Open(storage.Config{Dir: filepath.Join(dir, datadir.Store), MustExist: true, Logger: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	view := db.Snapshot()
-	stamp, last, err := entity.ReadRevision(view)
+	revision, last, err := entity.ReadRevision(view)
 	must(t, err)
 	must(t, view.Close())
 	last.At, last.Synced = last.At.AddDate(-1, 0, 0), true // Of this boot: it was counted.
-	must(t, db.Commit([]entity.Write{entity.RevisionRow(stamp, last)}))
+	must(t, db.Commit([]entity.Write{entity.RevisionRow(revision, last)}))
 	must(t, db.Close())
 
 	s := startServer(t, dir)

@@ -37,7 +37,7 @@ type ClusterFlags struct {
 }
 
 func (f *ClusterFlags) do(req httpapi.ClusterRequest, answer any) error {
-	return f.ask(context.Background(), http.MethodPost, "/admin/cluster/do", req, answer)
+	return f.call(context.Background(), http.MethodPost, "/admin/cluster/do", req, answer)
 }
 
 // change does something, and prints the status after it.
@@ -68,7 +68,7 @@ func (c *ClusterStatusCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is Run with explicit inputs and outputs.
 func (c *ClusterStatusCmd) Execute(out io.Writer) error {
 	var s cluster.Status
-	if err := c.ask(context.Background(), http.MethodGet, "/admin/cluster", nil, &s); err != nil {
+	if err := c.call(context.Background(), http.MethodGet, "/admin/cluster", nil, &s); err != nil {
 		return err
 	}
 	if err := printCluster(out, s, c.JSON); err != nil || len(s.Nodes) == 0 {

@@ -73,9 +73,9 @@ func (c *ConfigCheckCmd) Execute(out io.Writer, environ []string) error {
 	file, faults := config.Check(flags, environ)
 	if c.JSON {
 		if err := printJSON(out, struct {
-			OK       bool           `json:"ok"`
-			File     string         `json:"file,omitempty"`
-			Problems []config.Fault `json:"problems"`
+			OK       bool                `json:"ok"`
+			File     string              `json:"file,omitempty"`
+			Problems []config.Diagnostic `json:"problems"`
 		}{len(faults) == 0, file, faults}); err != nil {
 			return err
 		}

@@ -37,7 +37,7 @@ func (c *ConsoleCmd) Execute(out io.Writer) error {
 	var link httpapi.ConsoleLink
 	address, err := c.address()
 	if err == nil {
-		err = c.ask(context.Background(), http.MethodPost, "/admin/console", httpapi.ConsoleRequest{Sudo: os.Getenv("SUDO_USER"), SignOut: c.SignOut}, &link)
+		err = c.call(context.Background(), http.MethodPost, "/admin/console", httpapi.ConsoleRequest{Sudo: os.Getenv("SUDO_USER"), SignOut: c.SignOut}, &link)
 	}
 	switch {
 	case err != nil:

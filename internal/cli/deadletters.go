@@ -38,7 +38,7 @@ func (c *DeadLettersListCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is Run with explicit inputs and outputs.
 func (c *DeadLettersListCmd) Execute(out io.Writer) error {
 	var list httpapi.DeadLetters
-	if err := c.ask(context.Background(), http.MethodGet, "/admin/deadletters", nil, &list); err != nil {
+	if err := c.call(context.Background(), http.MethodGet, "/admin/deadletters", nil, &list); err != nil {
 		return err
 	}
 	if c.JSON {
@@ -72,7 +72,7 @@ func (c *DeadLettersReplayCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is Run with explicit inputs and outputs.
 func (c *DeadLettersReplayCmd) Execute(out io.Writer) error {
 	var done httpapi.ReplayResult
-	if err := c.ask(context.Background(), http.MethodPost, "/admin/deadletters/replay", struct{}{}, &done); err != nil {
+	if err := c.call(context.Background(), http.MethodPost, "/admin/deadletters/replay", struct{}{}, &done); err != nil {
 		return err
 	}
 	if c.JSON {

@@ -33,7 +33,7 @@ const (
 // is that user, for as long as the node runs. It returns nothing if out is not for a person
 // on this machine, or if there is no page.
 func signInLinks(n *server.Node, out io.Writer, users ...string) string {
-	tenant := trialTenant(n, out)
+	tenant := demoTenant(n, out)
 	if tenant == "" || !n.Config.Web {
 		return ""
 	}
@@ -44,8 +44,8 @@ func signInLinks(n *server.Node, out io.Writer, users ...string) string {
 	var lines strings.Builder
 	for _, user := range users {
 		path := signInPath + strings.ToLower(rand.Text()[:signInChars])
-		n.Door.Redirect(path, func() (string, error) {
-			token, err := trialToken(n, tenant, user)
+		n.HTTP.Redirect(path, func() (string, error) {
+			token, err := demoToken(n, tenant, user)
 			return tokenMark + token, err
 		})
 		fmt.Fprintf(&lines, "  %-*s   %s\n", width, user, n.HTTPURL()+path)
@@ -53,13 +53,13 @@ func signInLinks(n *server.Node, out io.Writer, users ...string) string {
 	return lines.String()
 }
 
-// trialTenant is the first tenant for which the server signs tokens, if out may show some.
+// demoTenant is the first tenant for which the server signs tokens, if out may show some.
 // What a service prints is kept in a log, which others read. And where others can come in,
 // a token is for somebody, and for no screen.
-func trialTenant(n *server.Node, out io.Writer) string { return trialTenantOf(n.Config, out) }
+func demoTenant(n *server.Node, out io.Writer) string { return demoTenantOf(n.Config, out) }
 
-func trialTenantOf(cfg config.Config, out io.Writer) string {
-	if !onTerminal(out) || cfg.PublicDoor() != "" {
+func demoTenantOf(cfg config.Config, out io.Writer) string {
+	if !onTerminal(out) || cfg.PublicListener() != "" {
 		return ""
 	}
 	for _, name := range slices.Sorted(maps.Keys(cfg.Tenants)) {
@@ -70,7 +70,7 @@ func trialTenantOf(cfg config.Config, out io.Writer) string {
 	return ""
 }
 
-func trialToken(n *server.Node, tenant, user string) (string, error) {
+func demoToken(n *server.Node, tenant, user string) (string, error) {
 	t := n.Config.Tenants[tenant]
 	life := min(trialLife, entity.TokenMaxTTL.Of(&t.Policy))
 	return (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: life.String()}).issue(n.Config, n.Host.Now())

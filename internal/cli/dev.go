@@ -52,7 +52,7 @@ func (DevCmd) Help() string {
 // Run lives until it is told to stop.
 func (c *DevCmd) Run() (err error) {
 	if c.Behind != "" {
-		return c.runBehind()
+		return c.runBehindProxy()
 	}
 	cfg, err := config.Load(c.Flags, os.Environ())
 	if err != nil {
@@ -72,7 +72,7 @@ func (c *DevCmd) Run() (err error) {
 		return fmt.Errorf("--clock is %d; it must be from 1 to %d", c.Clock, maxClockSpeed)
 	case c.Clock > 1 && c.Keep:
 		return errors.New("--clock cannot be used with --keep: it would delete what expires, and leave a folder whose time is in the future")
-	case c.Nodes > 1 && (c.Nodes != devNodes || c.Keep || c.Clock > 1 || c.Logs != "" || cfg.TLS.Set() || cfg.PublicDoor() != ""):
+	case c.Nodes > 1 && (c.Nodes != devNodes || c.Keep || c.Clock > 1 || c.Logs != "" || cfg.TLS.Set() || cfg.PublicListener() != ""):
 		return usage("--nodes is 1 or 3, and three run only on loopback, without TLS, --keep, --clock and --logs")
 	case !c.Keep:
 		if cfg.Operator.BackupDir, err = cfg.BackupDir(); err != nil { // Backups outlive the new folder.
@@ -83,7 +83,7 @@ func (c *DevCmd) Run() (err error) {
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(cfg.DataDir)) }()
 	}
-	model, err := startStandIn()
+	model, err := startFakeAssistant()
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (c *DevCmd) Run() (err error) {
 	if c.Nodes == devNodes {
 		return c.runNodes(cfg, model.url)
 	}
-	model.fill(&cfg)
+	model.configure(&cfg)
 	cfg.Mailbox = mailbox(cfg, os.Stdout)
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	n, err := server.New(cfg, server.NewLog(cfg.Log), false)
@@ -101,36 +101,36 @@ func (c *DevCmd) Run() (err error) {
 	n.Reread = func() (config.Config, error) {
 		again, err := config.Load(c.Flags, os.Environ())
 		again.DataDir, again.Operator, again.ClockSpeed = cfg.DataDir, cfg.Operator, cfg.ClockSpeed
-		model.fill(&again)
+		model.configure(&again)
 		return again, err
 	}
-	go n.GiveBackMemory() // Until the node is told to stop.
+	go n.ReleaseIdleMemory() // Until the node is told to stop.
 	if err := n.Start(); err != nil {
 		return errors.Join(err, n.DB.Close())
 	}
-	return c.live(n)
+	return c.runDemo(n)
 }
 
-// live has the people live until the node ends.
-func (c *DevCmd) live(n *server.Node) error {
+// runDemo has the people live until the node ends.
+func (c *DevCmd) runDemo(n *server.Node) error {
 	signals := stopSignals()
 	defer signal.Stop(signals)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	over := make(chan error, 1)
-	go func() { over <- c.people(ctx, n) }() // They end before the node does, or with it.
+	go func() { over <- c.simulateUsers(ctx, n) }() // They end before the node does, or with it.
 	ended := wait(n, signals)
 	stop()
 	return errors.Join(ended, <-over)
 }
 
-// people lets people live in the node until ctx ends. Visitors are told when they can come.
-func (c *DevCmd) people(ctx context.Context, n *server.Node) error {
+// simulateUsers lets people live in the node until ctx ends. Visitors are told when they can come.
+func (c *DevCmd) simulateUsers(ctx context.Context, n *server.Node) error {
 	serve := ServeCmd{Flags: c.Flags}
 	if !c.Keep {
 		serve.DataDir = n.Config.DataDir
 	}
-	welcome := func() error { return serve.welcome(os.Stdout, n) }
+	welcome := func() error { return serve.printBanner(os.Stdout, n) }
 	if c.Logs != "" {
 		return errors.Join(welcome(), c.replay(ctx, n))
 	}
@@ -143,7 +143,7 @@ func (c *DevCmd) people(ctx context.Context, n *server.Node) error {
 		return welcome()
 	}
 	err = welcome()
-	t.Live(ctx)
+	t.Run(ctx)
 	return err
 }
 
@@ -152,7 +152,7 @@ func townOf(n *server.Node, pace float64) demo.Config {
 	return demo.Config{
 		URL: n.WebSocketURL(), HTTP: n.HTTPURL(), Pace: pace, Now: n.Host.Now, Clock: float64(n.Config.ClockSpeed),
 		Token:   townTokens(n),
-		Trouble: func(err error) { n.Log.Warn("somebody in the town has a problem", "error", err) },
+		OnError: func(err error) { n.Log.Warn("somebody in the town has a problem", "error", err) },
 	}
 }
 
@@ -198,7 +198,7 @@ func townTokens(n *server.Node) func(user string) (string, error) {
 // reads them can sign in as anybody.
 func mailbox(c config.Config, out io.Writer) *signin.Mailbox {
 	switch {
-	case c.PublicDoor() != "" || len(c.TrustedProxies) > 0:
+	case c.PublicListener() != "" || len(c.TrustedProxies) > 0:
 		return nil
 	case onTerminal(out):
 		return &signin.Mailbox{Terminal: out}

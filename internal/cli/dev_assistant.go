@@ -16,33 +16,33 @@ import (
 // standInPace is the time for one word: slow enough to watch an answer grow, and to stop it.
 const standInPace = 40 * time.Millisecond
 
-// A standIn is the assistant of kith dev. It is served on loopback, so that it is reached like a real model.
-type standIn struct {
+// A fakeAssistant is the assistant of kith dev. It is served on loopback, so that it is reached like a real model.
+type fakeAssistant struct {
 	server *http.Server
 	url    string
 }
 
-// startStandIn serves until stop is called.
-func startStandIn() (*standIn, error) {
+// startFakeAssistant serves until stop is called.
+func startFakeAssistant() (*fakeAssistant, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, fmt.Errorf("listen for the stand-in of a model: %w", err)
 	}
-	s := &standIn{
-		server: &http.Server{Handler: &fake.Server{Pace: standInPace, Forgetful: true}, ReadHeaderTimeout: time.Minute},
+	s := &fakeAssistant{
+		server: &http.Server{Handler: &fake.Server{Pace: standInPace, DiscardRequests: true}, ReadHeaderTimeout: time.Minute},
 		url:    "http://" + listener.Addr().String() + "/v1",
 	}
 	go func() { _ = s.server.Serve(listener) }() // If it fails, each answer says so.
 	return s, nil
 }
 
-func (s *standIn) stop() error { return s.server.Close() }
+func (a *fakeAssistant) stop() error { return a.server.Close() }
 
-// fill gives a configuration an assistant, and each tenant a translator and a transcriber, unless they have one.
-func (s *standIn) fill(c *config.Config) {
+// configure gives a configuration an assistant, and each tenant a translator and a transcriber, unless they have one.
+func (a *fakeAssistant) configure(c *config.Config) {
 	if len(c.Assistants) == 0 {
 		c.Assistants = map[string]assistants.Config{"echo": {
-			URL: s.url, Model: fake.Model, Name: "Echo", Provider: "kith dev",
+			URL: a.url, Model: fake.Model, Name: "Echo", Provider: "kith dev",
 			About: "A stand-in for a model. It only quotes what you let it read. Write “never stop” for an answer without an end.",
 		}}
 	}
@@ -50,10 +50,10 @@ func (s *standIn) fill(c *config.Config) {
 		labels := map[string]processors.Label{}
 		maps.Copy(labels, t.Processors)
 		if t.Translator.URL == "" {
-			t.Translator.URL, labels[processors.TranslatorID] = s.url, processors.Label{Name: processors.StandIn}
+			t.Translator.URL, labels[processors.TranslatorID] = a.url, processors.Label{Name: processors.StandIn}
 		}
 		if t.Transcriber.URL == "" {
-			t.Transcriber.URL, labels[processors.TranscriberID] = s.url, processors.Label{Name: processors.StandIn}
+			t.Transcriber.URL, labels[processors.TranscriberID] = a.url, processors.Label{Name: processors.StandIn}
 		}
 		t.Processors = labels
 		c.Tenants[name] = t

@@ -12,14 +12,14 @@ import (
 )
 
 func TestDevHasAnAssistantUnlessOneIsConfigured(t *testing.T) {
-	model, err := startStandIn()
+	model, err := startFakeAssistant()
 	must(t, err)
 	defer func() { must(t, model.stop()) }()
 	none, own := config.Config{}, config.Config{Assistants: map[string]assistants.Config{"ask": {}}}
-	if model.fill(&own); len(own.Assistants) != 1 || own.Assistants["ask"].URL != "" {
+	if model.configure(&own); len(own.Assistants) != 1 || own.Assistants["ask"].URL != "" {
 		t.Errorf("the assistants are %v, want only the configured one", own.Assistants)
 	}
-	model.fill(&none)
+	model.configure(&none)
 	must(t, none.Assistants["echo"].Validate("echo"))
 	s := startServer(t, t.TempDir(), "assistants.echo.url="+none.Assistants["echo"].URL, "assistants.echo.model=small")
 	var chat struct {
@@ -36,7 +36,7 @@ func TestDevHasAnAssistantUnlessOneIsConfigured(t *testing.T) {
 func TestDevTranslatesAndTranscribesOnTheStandInUnlessItIsToldWhere(t *testing.T) {
 	c, err := config.Load(config.Flags{Set: []string{"tenants.demo.transcriber.url=https://ears.example.com/v1"}}, nil)
 	must(t, err)
-	(&standIn{url: "http://127.0.0.1:9/v1"}).fill(&c)
+	(&fakeAssistant{url: "http://127.0.0.1:9/v1"}).configure(&c)
 	must(t, c.Validate())
 	var got []string
 	for _, p := range c.Parties("demo")[1:3] {

@@ -43,7 +43,7 @@ func TestATownIsBuiltOnceAndVisitorsFindAWorld(t *testing.T) {
 		must(t, err)
 		over, end := context.WithCancel(ctx)
 		end()
-		built.Live(over)
+		built.Run(over)
 
 		list := &pb.ListDialogsResponse{}
 		must(t, s.dial(t, ctx, "ann", nil).Call(ctx, "Dialogs.List", &pb.ListDialogsRequest{PinnedFirst: true, Totals: true}, list))
@@ -116,7 +116,7 @@ func TestPeopleOfATownAnswerTheirVisitors(t *testing.T) {
 	must(t, err)
 	live, stop := context.WithCancel(ctx)
 	var over sync.WaitGroup
-	over.Go(func() { lively.Live(live) })
+	over.Go(func() { lively.Run(live) })
 	defer over.Wait()
 	defer stop()
 

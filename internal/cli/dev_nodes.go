@@ -40,15 +40,15 @@ type devCluster struct {
 	out             io.Writer
 	children        sync.WaitGroup
 
-	mu    sync.Mutex // guards what is below, and writing to out
-	nodes [devNodes]devNode
-	turn  int      // of the front
-	codes []string // the latest first
-	board string   // the last lines of the screen
+	mu       sync.Mutex // guards what is below, and writing to out
+	nodes    [devNodes]devNode
+	nextNode int      // of the front
+	codes    []string // the latest first
+	board    string   // the last lines of the screen
 }
 
 type devNode struct {
-	welcome
+	banner
 	process *os.Process // nil: it does not run
 	ready   bool
 }
@@ -63,7 +63,7 @@ func (c *DevCmd) runNodes(cfg config.Config, model string) error {
 	}
 	d := &devCluster{cfg: cfg, dir: cfg.DataDir, url: "http://" + listener.Addr().String(), model: model, out: os.Stdout}
 	d.cfg.DataDir = filepath.Join(d.dir, devName(0))
-	front := d.front()
+	front := d.proxy()
 	server := &http.Server{Handler: front, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(listener) }() // Until it is closed. If it fails, the town says so.
 	defer server.Close()
@@ -78,12 +78,12 @@ func (c *DevCmd) runNodes(cfg config.Config, model string) error {
 		return err
 	}
 	links := "  " + d.url + "\n"
-	if tenant := trialTenantOf(d.cfg, d.out); tenant != "" {
+	if tenant := demoTenantOf(d.cfg, d.out); tenant != "" {
 		links = d.signInLinks(front, tenant) + "\nOr sign up at " + signInAddress(d.url) + " with any address; its code appears here.\n"
 	}
 	d.show(fmt.Sprintf("\nKith is ready. Open it in a browser, each tab as somebody else, and kill a node while you write:\n\n%s\nFolders and logs: %s\n", links, d.dir), "")
 	defer singleKeys()()
-	d.children.Go(func() { t.Live(ctx) })
+	d.children.Go(func() { t.Run(ctx) })
 	keys := make(chan byte)
 	go func() { // It ends with the input, or with the program.
 		for key := []byte{0}; ; keys <- key[0] {
@@ -92,7 +92,7 @@ func (c *DevCmd) runNodes(cfg config.Config, model string) error {
 			}
 		}
 	}()
-	d.obey(ctx, keys)
+	d.handleKeys(ctx, keys)
 	return nil
 }
 
@@ -113,7 +113,7 @@ func (d *devCluster) grow(ctx context.Context, pace float64) (*demo.Town, error)
 		if err := d.start(ctx, i, args...); err != nil {
 			return nil, err
 		}
-		for d.look(ctx); !d.node(i).ready; d.look(ctx) {
+		for d.pollStatus(ctx); !d.node(i).ready; d.pollStatus(ctx) {
 			if time.Sleep(devPoll / 5); d.node(i).process == nil {
 				log, err := os.ReadFile(filepath.Join(d.dir, devName(i)+".log"))
 				return nil, errors.Join(fmt.Errorf("%s has ended:\n%s", devName(i), log), err)
@@ -162,10 +162,10 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 	d.change(i, func(n *devNode) { n.process = cmd.Process })
 	d.children.Go(func() { // It ends with the node.
 		for lines := bufio.NewScanner(out); lines.Scan(); {
-			if w := (welcome{}); json.Unmarshal(lines.Bytes(), &w) == nil {
-				d.change(i, func(n *devNode) { n.welcome = w })
+			if w := (banner{}); json.Unmarshal(lines.Bytes(), &w) == nil {
+				d.change(i, func(n *devNode) { n.banner = w })
 			} else {
-				d.keepCode(lines.Text())
+				d.storeCode(lines.Text())
 			}
 		}
 		_ = cmd.Wait() // The board shows that it is down, and its log says why.
@@ -174,8 +174,8 @@ func (d *devCluster) start(ctx context.Context, i int, environ ...string) error 
 	return nil
 }
 
-// look asks each node whether it is ready, and returns the status that one of them gives: a ready one, if there is any.
-func (d *devCluster) look(ctx context.Context) (s cluster.Status) {
+// pollStatus asks each node whether it is ready, and returns the status that one of them gives: a ready one, if there is any.
+func (d *devCluster) pollStatus(ctx context.Context) (s cluster.Status) {
 	s.Verdict = "No node answers."
 	for i := range devNodes {
 		ctx, cancel := context.WithTimeout(ctx, 4*devPoll)
@@ -184,7 +184,7 @@ func (d *devCluster) look(ctx context.Context) (s cluster.Status) {
 			if resp, err := admin.send(ctx, http.MethodGet, "/readyz", nil); err == nil {
 				ready = resp.Body.Close() == nil
 			}
-			if its := (cluster.Status{}); (ready || s.Node == "") && admin.ask(ctx, http.MethodGet, "/admin/cluster", nil, &its) == nil {
+			if its := (cluster.Status{}); (ready || s.Node == "") && admin.call(ctx, http.MethodGet, "/admin/cluster", nil, &its) == nil {
 				s = its
 			}
 		}
@@ -194,11 +194,11 @@ func (d *devCluster) look(ctx context.Context) (s cluster.Status) {
 	return s
 }
 
-// obey shows the nodes and does what the keys say, until that is to quit.
-func (d *devCluster) obey(ctx context.Context, keys <-chan byte) {
+// handleKeys shows the nodes and does what the keys say, until that is to quit.
+func (d *devCluster) handleKeys(ctx context.Context, keys <-chan byte) {
 	for ctx.Err() == nil {
-		s := d.look(ctx)
-		d.show("", d.boardOf(s))
+		s := d.pollStatus(ctx)
+		d.show("", d.statusTable(s))
 		var key byte
 		select {
 		case key = <-keys:
@@ -220,7 +220,7 @@ func (d *devCluster) obey(ctx context.Context, keys <-chan byte) {
 	}
 }
 
-func (d *devCluster) boardOf(s cluster.Status) string {
+func (d *devCluster) statusTable(s cluster.Status) string {
 	p, text := colours(d.out), "\n"
 	for i := range devNodes {
 		n, state, colour, more := d.node(i), "follows", green, ""
@@ -273,15 +273,15 @@ func singleKeys() (undo func()) {
 	return func() { _ = unix.IoctlSetTermios(unix.Stdin, unix.TCSETS, before) } // The terminal may be gone.
 }
 
-// runBehind is one node of a development cluster. It prints its addresses, and then codes.
-func (c *DevCmd) runBehind() error {
+// runBehindProxy is one node of a development cluster. It prints its addresses, and then codes.
+func (c *DevCmd) runBehindProxy() error {
 	go func() { // It ends the process when the one that started it is gone.
 		_, _ = io.Copy(io.Discard, os.Stdin) // An error is an end, too.
 		os.Exit(exitError)
 	}()
 	box := &signin.Mailbox{Terminal: os.Stdout}
 	serve := ServeCmd{Flags: c.Flags, JSON: true, adjust: func(cfg *config.Config) {
-		(&standIn{url: c.Model}).fill(cfg)
+		(&fakeAssistant{url: c.Model}).configure(cfg)
 		cfg.Mailbox = box
 		for name, t := range cfg.Tenants {
 			t.SignIn.URL = cmp.Or(t.SignIn.URL, signInAddress(c.Behind))

@@ -14,11 +14,11 @@ import (
 	"kith/internal/service/signin"
 )
 
-// frontPatience is how long a request waits for a node that is ready: some elections.
-const frontPatience = 5 * time.Second
+// proxyTimeout is how long a request waits for a node that is ready: some elections.
+const proxyTimeout = 5 * time.Second
 
-// front returns the one address of a development cluster. It passes each request to the next node that is ready.
-func (d *devCluster) front() *http.ServeMux {
+// proxy returns the one address of a development cluster. It passes each request to the next node that is ready.
+func (d *devCluster) proxy() *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.Handle("/", &httputil.ReverseProxy{
 		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", "nodes" },
@@ -42,12 +42,12 @@ func (d *devCluster) front() *http.ServeMux {
 }
 
 func (d *devCluster) dial(ctx context.Context, network, _ string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, frontPatience)
+	ctx, cancel := context.WithTimeout(ctx, proxyTimeout)
 	defer cancel()
 	for ; ctx.Err() == nil; time.Sleep(devPoll / 10) {
 		d.mu.Lock()
-		d.turn++
-		n := d.nodes[d.turn%len(d.nodes)]
+		d.nextNode++
+		n := d.nodes[d.nextNode%len(d.nodes)]
 		d.mu.Unlock()
 		if n.ready {
 			if conn, err := new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(n.HTTP, "http://")); err == nil {
@@ -78,7 +78,7 @@ func (d *devCluster) signInLinks(front *http.ServeMux, tenant string) (lines str
 // maxCodes is how many codes the front shows: a screen of them.
 const maxCodes = 20
 
-func (d *devCluster) keepCode(line string) {
+func (d *devCluster) storeCode(line string) {
 	d.mu.Lock()
 	d.codes = slices.Insert(d.codes[:min(len(d.codes), maxCodes-1)], 0, line)
 	d.mu.Unlock()

@@ -18,7 +18,7 @@ func TestADevelopmentServerGoesOnWithoutItsTown(t *testing.T) {
 	must(t, (&EraseCmd{AdminFlags: s.adminFlags(), User: "ann", Yes: true}).Execute(nil, io.Discard))
 	s.Close(t)
 	s = startServer(t, s.Dir)
-	if must(t, (&DevCmd{Pace: 1}).people(t.Context(), s.Node)); len(s.Failed) > 0 {
+	if must(t, (&DevCmd{Pace: 1}).simulateUsers(t.Context(), s.Node)); len(s.Failed) > 0 {
 		t.Errorf("the server ends: %v", <-s.Failed)
 	}
 }

@@ -59,7 +59,7 @@ func (c *EraseCmd) Execute(in io.Reader, out io.Writer) error {
 		}
 	}
 	var done httpapi.EraseResult
-	if err := c.ask(context.Background(), http.MethodPost, "/admin/erase", httpapi.EraseRequest{Tenant: tenant, User: c.User}, &done); err != nil {
+	if err := c.call(context.Background(), http.MethodPost, "/admin/erase", httpapi.EraseRequest{Tenant: tenant, User: c.User}, &done); err != nil {
 		return err
 	}
 	if c.JSON {

@@ -34,11 +34,11 @@ func (c *ExamplesCmd) Run() error { return c.Execute(os.Stdout) }
 
 // Execute is Run with explicit inputs and outputs.
 func (c *ExamplesCmd) Execute(out io.Writer) error {
-	ann := DoorFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: c.Addr, Tenant: c.Tenant, As: people[0], Device: "examples"}
+	ann := ClientFlags{File: c.File, DataDir: c.DataDir, Set: c.Set, Addr: c.Addr, Tenant: c.Tenant, As: people[0], Device: "examples"}
 	bob := ann
 	bob.As = people[1]
 	tokens := map[string]string{}
-	for _, who := range []DoorFlags{ann, bob} {
+	for _, who := range []ClientFlags{ann, bob} {
 		token, err := who.token()
 		if err != nil {
 			return err

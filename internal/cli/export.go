@@ -77,7 +77,7 @@ func (c *ExportCmd) Execute(out io.Writer) (err error) {
 // whyBroken asks the server why a copy has broken off. The response itself cannot say that any more.
 func (c *ExportCmd) whyBroken() string {
 	var ready struct{ Checks map[string]string }
-	err := c.ask(context.Background(), http.MethodGet, "/readyz", nil, &ready)
+	err := c.call(context.Background(), http.MethodGet, "/readyz", nil, &ready)
 	if why := ready.Checks[server.FilesCheck]; err == nil && why != "ok" {
 		return why
 	}

@@ -50,8 +50,8 @@ func (c *FeedCmd) Run() error {
 	if err != nil {
 		return err
 	}
-	f := &feed{cmd: c, cfg: cfg, out: os.Stdout, present: map[string]*client.Client{}, people: map[string]bool{}, run: fmt.Sprint(time.Now().UnixNano())}
-	defer f.hangUp()
+	f := &logReplay{cmd: c, cfg: cfg, out: os.Stdout, present: map[string]*client.Client{}, people: map[string]bool{}, run: fmt.Sprint(time.Now().UnixNano())}
+	defer f.disconnect()
 	if err := f.create(); err != nil {
 		return errors.Join(err, file.Close())
 	}
@@ -78,8 +78,8 @@ const (
 // errEnough ends a feed at its limit.
 var errEnough = errors.New("enough")
 
-// A feed is one replay.
-type feed struct {
+// A logReplay is one replay.
+type logReplay struct {
 	cmd *FeedCmd
 	cfg config.Config
 	out io.Writer
@@ -90,42 +90,42 @@ type feed struct {
 	present map[string]*client.Client // by nick
 	people  map[string]bool           // who was ever there, by nick
 	moves   int                       // comings and goings
-	said    []irc.Line
+	sent    []irc.Line
 	strange int // lines that were not understood
 	shown   time.Time
 }
 
 // create makes the group.
-func (f *feed) create() (err error) {
-	if f.owner, err = f.dial(feedOwner); err != nil {
+func (r *logReplay) create() (err error) {
+	if r.owner, err = r.dial(feedOwner); err != nil {
 		return err
 	}
-	name := strings.TrimSuffix(filepath.Base(f.cmd.Log), filepath.Ext(f.cmd.Log))
+	name := strings.TrimSuffix(filepath.Base(r.cmd.Log), filepath.Ext(r.cmd.Log))
 	reply := &pb.CreateGroupResponse{}
-	err = f.call(f.owner, "Groups.Create", &pb.CreateGroupRequest{
-		RequestId: "feed-" + f.run, Name: name, JoinRule: pb.JoinRule_OPEN,
+	err = r.call(r.owner, "Groups.Create", &pb.CreateGroupRequest{
+		RequestId: "feed-" + r.run, Name: name, JoinRule: pb.JoinRule_OPEN,
 	}, reply)
-	f.group = reply.ConversationId
+	r.group = reply.ConversationId
 	return err
 }
 
 // dial connects a person.
-func (f *feed) dial(user string) (*client.Client, error) {
-	token := TokenCmd{Tenant: f.cmd.Tenant, User: user, Device: "feed", TTL: "1h"}
-	claims, err := token.claims(f.cfg, time.Now())
+func (r *logReplay) dial(user string) (*client.Client, error) {
+	token := TokenCmd{Tenant: r.cmd.Tenant, User: user, Device: "feed", TTL: "1h"}
+	claims, err := token.claims(r.cfg, time.Now())
 	if err != nil {
 		return nil, err
 	}
-	signed, err := mint(f.cfg, claims)
+	signed, err := signToken(r.cfg, claims)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
-	return client.Dial(ctx, client.Config{URL: f.cmd.URL, Token: signed, App: "kith feed"})
+	return client.Dial(ctx, client.Config{URL: r.cmd.URL, Token: signed, App: "kith feed"})
 }
 
-func (f *feed) call(as *client.Client, method string, req, resp entity.Message) error {
+func (r *logReplay) call(as *client.Client, method string, req, resp entity.Message) error {
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
 	if err := as.Call(ctx, method, req, resp); err != nil {
@@ -135,125 +135,125 @@ func (f *feed) call(as *client.Client, method string, req, resp entity.Message) 
 }
 
 // line does what a line says.
-func (f *feed) line(l irc.Line) error {
+func (r *logReplay) line(l irc.Line) error {
 	switch l.What {
 	case irc.Joined:
-		_, err := f.enter(l.Nick)
+		_, err := r.join(l.Nick)
 		return err
 	case irc.Left:
-		return f.leave(l.Nick)
+		return r.leave(l.Nick)
 	}
-	speaker, err := f.enter(l.Nick)
+	speaker, err := r.join(l.Nick)
 	if err != nil {
 		return err
 	}
 	req := &pb.SendRequest{
-		ConversationId: f.group, RequestId: fmt.Sprintf("%s-%d", f.run, len(f.said)),
+		ConversationId: r.group, RequestId: fmt.Sprintf("%s-%d", r.run, len(r.sent)),
 		Content: pb.TextContent(l.Words()),
 	}
-	if err := f.call(speaker, "Messages.Send", req, &pb.SendResponse{}); err != nil {
+	if err := r.call(speaker, "Messages.Send", req, &pb.SendResponse{}); err != nil {
 		return err
 	}
-	f.said = append(f.said, l)
-	f.progress(false)
-	if f.cmd.Limit > 0 && len(f.said) >= f.cmd.Limit {
+	r.sent = append(r.sent, l)
+	r.progress(false)
+	if r.cmd.Limit > 0 && len(r.sent) >= r.cmd.Limit {
 		return errEnough
 	}
 	return nil
 }
 
-// enter connects a person and makes them a member, once.
-func (f *feed) enter(nick string) (*client.Client, error) {
-	if c := f.present[nick]; c != nil {
+// join connects a person and makes them a member, once.
+func (r *logReplay) join(nick string) (*client.Client, error) {
+	if c := r.present[nick]; c != nil {
 		return c, nil
 	}
-	c, err := f.dial(irc.UserID(nick))
+	c, err := r.dial(irc.UserID(nick))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", nick, err)
 	}
-	f.present[nick], f.people[nick] = c, true
-	f.moves++
-	req := &pb.JoinRequest{ConversationId: f.group, RequestId: fmt.Sprintf("%s-join-%d", f.run, f.moves)}
-	return c, f.call(c, "Groups.Join", req, &pb.JoinResponse{})
+	r.present[nick], r.people[nick] = c, true
+	r.moves++
+	req := &pb.JoinRequest{ConversationId: r.group, RequestId: fmt.Sprintf("%s-join-%d", r.run, r.moves)}
+	return c, r.call(c, "Groups.Join", req, &pb.JoinResponse{})
 }
 
 // leave takes a person out of the group and hangs up.
-func (f *feed) leave(nick string) error {
-	c := f.present[nick]
+func (r *logReplay) leave(nick string) error {
+	c := r.present[nick]
 	if c == nil {
 		return nil // They went before they said anything.
 	}
-	delete(f.present, nick)
+	delete(r.present, nick)
 	defer c.Close()
-	f.moves++
-	req := &pb.LeaveRequest{ConversationId: f.group, RequestId: fmt.Sprintf("%s-leave-%d", f.run, f.moves)}
-	return f.call(c, "Groups.Leave", req, &pb.LeaveResponse{})
+	r.moves++
+	req := &pb.LeaveRequest{ConversationId: r.group, RequestId: fmt.Sprintf("%s-leave-%d", r.run, r.moves)}
+	return r.call(c, "Groups.Leave", req, &pb.LeaveResponse{})
 }
 
 // progress shows how far it is, on a terminal.
-func (f *feed) progress(last bool) {
-	if !onTerminal(f.out) {
+func (r *logReplay) progress(last bool) {
+	if !onTerminal(r.out) {
 		return
 	}
-	if !last && time.Since(f.shown) < progressEvery {
+	if !last && time.Since(r.shown) < progressEvery {
 		return
 	}
-	f.shown = time.Now()
-	fmt.Fprintf(f.out, "\r%d messages, %d people present ", len(f.said), len(f.present))
+	r.shown = time.Now()
+	fmt.Fprintf(r.out, "\r%d messages, %d people present ", len(r.sent), len(r.present))
 	if last {
-		fmt.Fprint(f.out, "\r\033[K")
+		fmt.Fprint(r.out, "\r\033[K")
 	}
 }
 
 // compare reads the history and compares it with what was said.
-func (f *feed) compare() error {
+func (r *logReplay) compare() error {
 	after, n := uint64(0), 0
 	for more := true; more; {
 		page := &pb.HistoryResponse{}
-		req := &pb.HistoryRequest{ConversationId: f.group, Where: &pb.HistoryRequest_After{After: after}, Limit: feedPage}
-		if err := f.call(f.owner, "Messages.History", req, page); err != nil {
+		req := &pb.HistoryRequest{ConversationId: r.group, Where: &pb.HistoryRequest_After{After: after}, Limit: feedPage}
+		if err := r.call(r.owner, "Messages.History", req, page); err != nil {
 			return err
 		}
 		for _, e := range page.Events {
-			if err := f.same(n, e); err != nil {
+			if err := r.compareMessage(n, e); err != nil {
 				return err
 			}
 			after, n = e.Seq, n+1
 		}
 		more = page.MoreAfter && len(page.Events) > 0
 	}
-	if n != len(f.said) {
-		return fmt.Errorf("the history has %d messages, the log has %d", n, len(f.said))
+	if n != len(r.sent) {
+		return fmt.Errorf("the history has %d messages, the log has %d", n, len(r.sent))
 	}
 	equals := "the history equals the log"
-	if f.strange > 0 {
-		equals += fmt.Sprintf(", but for %d lines that were not understood", f.strange)
+	if r.strange > 0 {
+		equals += fmt.Sprintf(", but for %d lines that were not understood", r.strange)
 	}
-	_, err := fmt.Fprintf(f.out, "conversation %d: %d messages by %d people; %s\n", f.group, n, len(f.people), equals)
+	_, err := fmt.Fprintf(r.out, "conversation %d: %d messages by %d people; %s\n", r.group, n, len(r.people), equals)
 	return err
 }
 
-// same compares the n-th message of the history with the log.
-func (f *feed) same(n int, e *pb.Event) error {
+// compareMessage compares the n-th message of the history with the log.
+func (r *logReplay) compareMessage(n int, e *pb.Event) error {
 	body := &pb.MessageSent{}
 	if err := body.UnmarshalVT(e.Body); err != nil {
 		return fmt.Errorf("message %d cannot be read: %w", e.Seq, err)
 	}
-	if n >= len(f.said) {
+	if n >= len(r.sent) {
 		return fmt.Errorf("the history goes on after the last line, with message %d", e.Seq)
 	}
-	if l := f.said[n]; e.By != irc.UserID(l.Nick) || body.Content.GetText().GetText() != l.Words() {
+	if l := r.sent[n]; e.By != irc.UserID(l.Nick) || body.Content.GetText().GetText() != l.Words() {
 		return fmt.Errorf("message %d is not what %s said", e.Seq, l.Nick)
 	}
 	return nil
 }
 
-// hangUp closes every connection.
-func (f *feed) hangUp() {
-	for _, c := range f.present {
+// disconnect closes every connection.
+func (r *logReplay) disconnect() {
+	for _, c := range r.present {
 		c.Close()
 	}
-	if f.owner != nil {
-		f.owner.Close()
+	if r.owner != nil {
+		r.owner.Close()
 	}
 }

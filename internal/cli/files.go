@@ -51,7 +51,7 @@ func (c *FilesCheckCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is Run with explicit inputs and outputs.
 func (c *FilesCheckCmd) Execute(out io.Writer) error {
 	var done files.CheckResult
-	err := c.ask(context.Background(), http.MethodPost, "/admin/files/check", httpapi.FilesCheckRequest{Delete: c.Delete, Read: c.Read}, &done)
+	err := c.call(context.Background(), http.MethodPost, "/admin/files/check", httpapi.FilesCheckRequest{Delete: c.Delete, Read: c.Read}, &done)
 	switch {
 	case err != nil:
 	case c.JSON:

@@ -31,8 +31,8 @@ func tryStartServer(t testing.TB, dir string, set ...string) (*testServer, error
 func (s *testServer) adminFlags() AdminFlags { return AdminFlags{Addr: s.InternalPort.Addr().String()} }
 
 // userFlags are the flags of a user who talks to the node by an address.
-func (s *testServer) userFlags(user, address string) DoorFlags {
-	return DoorFlags{DataDir: s.Dir, Addr: address, As: user, Device: "cli"}
+func (s *testServer) userFlags(user, address string) ClientFlags {
+	return ClientFlags{DataDir: s.Dir, Addr: address, As: user, Device: "cli"}
 }
 
 func must(t testing.TB, err error) {

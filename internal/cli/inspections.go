@@ -30,7 +30,7 @@ func (c *InspectionsCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is Run with explicit inputs and outputs.
 func (c *InspectionsCmd) Execute(out io.Writer) error {
 	var list httpapi.Inspections
-	if err := c.ask(context.Background(), http.MethodGet, "/admin/inspections", nil, &list); err != nil {
+	if err := c.call(context.Background(), http.MethodGet, "/admin/inspections", nil, &list); err != nil {
 		return err
 	}
 	if c.JSON {

@@ -117,7 +117,7 @@ func (f *KeyFlags) Execute(out io.Writer, req httpapi.KeysRequest, span string) 
 	}
 	req.Tenant, req.Seconds = f.Tenant, uint32(life.Seconds())
 	var all httpapi.Keys
-	switch err := f.ask(context.Background(), http.MethodPost, "/admin/keys", req, &all); {
+	switch err := f.call(context.Background(), http.MethodPost, "/admin/keys", req, &all); {
 	case err != nil:
 		return err
 	case f.JSON:

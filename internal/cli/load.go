@@ -98,8 +98,8 @@ func (f nodeFlags) allow(c *loadFlags) error {
 	return nil
 }
 
-// talkFlags are the flags of loads with messages.
-type talkFlags struct {
+// messageFlags are the flags of loads with messages.
+type messageFlags struct {
 	Rate     int           `default:"${rate=0}" help:"Messages a second of all senders together. They are due whatever the server does, and latency counts from then: an open loop. 0 is a closed loop."`
 	InFlight int           `name:"inflight" default:"8" help:"Largest number of unfinished messages of each sender; in an open loop, of those without an acknowledgement."`
 	Size     int           `default:"128" help:"Length of a message's text in bytes."`
@@ -119,22 +119,22 @@ func (f protocolFlag) codec() talk.Centrifuge {
 	return talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
 }
 
-func (t talkFlags) plan(kind string) (loadtest.Plan, error) {
+func (f messageFlags) plan(kind string) (loadtest.Plan, error) {
 	switch {
-	case t.InFlight < 1 || t.InFlight > loadtest.MaxInFlight:
-		return loadtest.Plan{}, usage(fmt.Sprintf("--inflight is %d; it must be from 1 to %d", t.InFlight, loadtest.MaxInFlight))
-	case t.Rate < 0 || t.Rate > loadtest.MaxRate:
-		return loadtest.Plan{}, usage(fmt.Sprintf("--rate is %d; it must be from 1 to %d, or 0 for a closed loop", t.Rate, loadtest.MaxRate))
-	case t.Duration < time.Second || t.Warmup < 0:
+	case f.InFlight < 1 || f.InFlight > loadtest.MaxInFlight:
+		return loadtest.Plan{}, usage(fmt.Sprintf("--inflight is %d; it must be from 1 to %d", f.InFlight, loadtest.MaxInFlight))
+	case f.Rate < 0 || f.Rate > loadtest.MaxRate:
+		return loadtest.Plan{}, usage(fmt.Sprintf("--rate is %d; it must be from 1 to %d, or 0 for a closed loop", f.Rate, loadtest.MaxRate))
+	case f.Duration < time.Second || f.Warmup < 0:
 		return loadtest.Plan{}, usage("--duration must be at least 1s, and --warmup not negative")
 	}
-	return loadtest.Plan{Kind: kind, Rate: t.Rate, InFlight: t.InFlight, Size: t.Size, Duration: t.Duration, Warmup: t.Warmup, Codec: t.codec()}, nil
+	return loadtest.Plan{Kind: kind, Rate: f.Rate, InFlight: f.InFlight, Size: f.Size, Duration: f.Duration, Warmup: f.Warmup, Codec: f.codec()}, nil
 }
 
 // LoadDirectCmd measures direct conversations.
 type LoadDirectCmd struct {
 	loadFlags
-	talkFlags
+	messageFlags
 	nodeFlags
 	processFlags
 	Users    int  `default:"400" help:"Number of users, who are in pairs."`
@@ -190,7 +190,7 @@ func (c *LoadDirectCmd) Run() error {
 // LoadGroupCmd measures a group.
 type LoadGroupCmd struct {
 	loadFlags
-	talkFlags
+	messageFlags
 	nodeFlags
 	Members int `default:"1000" help:"Number of members, who are all connected."`
 	Senders int `default:"10" help:"Number of members who write."`
@@ -248,7 +248,7 @@ type LoadFilesCmd struct {
 	loadFlags
 	Users    int           `default:"16" help:"Number of users, who are in pairs. In each, one sends a file at a time."`
 	Size     string        `default:"256KiB" help:"Size of a document, such as 4096 or 200MiB."`
-	Pictures bool          `help:"Send pictures in JPEG instead, of which the server makes thumbnails."`
+	Images   bool          `help:"Send pictures in JPEG instead, of which the server makes thumbnails."`
 	Width    int           `default:"2048" help:"Width of a picture in pixels."`
 	Stored   int           `placeholder:"N" help:"Upload N small files first."`
 	Duration time.Duration `default:"10s" help:"Time in which files are begun and measured."`
@@ -259,7 +259,7 @@ type LoadFilesCmd struct {
 func (LoadFilesCmd) Help() string {
 	return `Examples:
 
-  kith load files --spawn --pictures
+  kith load files --spawn --images
   kith load files --spawn --users 8 --size 200MiB
   kith load files --spawn --stored 100000
 
@@ -278,7 +278,7 @@ func (c *LoadFilesCmd) Run() error {
 	case c.Duration < time.Second || c.Warmup < 0 || c.Stored < 0:
 		return usage("--duration must be at least 1s, and --warmup and --stored not negative")
 	}
-	plan := loadtest.Plan{Kind: "files", Users: c.Users, Size: int(size), Pictures: c.Pictures, Width: c.Width, Stored: c.Stored, Duration: c.Duration, Warmup: c.Warmup}
+	plan := loadtest.Plan{Kind: "files", Users: c.Users, Size: int(size), Pictures: c.Images, Width: c.Width, Stored: c.Stored, Duration: c.Duration, Warmup: c.Warmup}
 	// Transfers may take half of the connections, and half of these without a lower limit for each person.
 	conns := 4 * (c.Users + features.FileConnections)
 	return c.measure(plan, c.Users, features.Files, fmt.Sprint("http.max_conns=", conns), fmt.Sprint("http.max_conns_per_ip=", conns))
@@ -411,7 +411,7 @@ func (f inProcessFlags) run(plan loadtest.Plan, load func(context.Context, loadt
 
 // LoadEchoCmd measures a bare echo server.
 type LoadEchoCmd struct {
-	talkFlags
+	messageFlags
 	Users int `default:"400" help:"Number of users, who are in pairs."`
 	reportFlags
 }
@@ -572,7 +572,7 @@ func (c *loadFlags) running() (*loadtest.Server, error) {
 		if err != nil {
 			return "", err
 		}
-		return mint(cfg, claims)
+		return signToken(cfg, claims)
 	}
 	return s, nil
 }

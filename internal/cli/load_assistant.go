@@ -54,7 +54,7 @@ func (c *LoadAssistantCmd) Run() error {
 	if err != nil {
 		return fmt.Errorf("listen as the model: %w", err)
 	}
-	model := &fake.Server{Pace: c.Pace, Forgetful: true}
+	model := &fake.Server{Pace: c.Pace, DiscardRequests: true}
 	server := &http.Server{Handler: model, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(ln) }() // It ends with Close. If it fails before, so do the answers.
 	flags := loadFlags{Spawn: true, Dir: c.Dir, Profile: c.Profile, reportFlags: c.reportFlags}

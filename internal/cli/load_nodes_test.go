@@ -17,8 +17,8 @@ func TestALoadOnSeveralNodesOutlastsTheLossOfOne(t *testing.T) {
 	a, b, c := startCluster(t)
 	addrs := []string{a.WebSocketAddr(), b.WebSocketAddr(), c.WebSocketAddr()}
 	direct := LoadDirectCmd{
-		loadFlags: loadFlags{Addr: strings.Join(addrs, ","), DataDir: a.Dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
-		talkFlags: talkFlags{InFlight: 4, Size: 128, Duration: time.Second, protocolFlag: protocolFlag{"json"}}, nodeFlags: nodeFlags{1}, Users: 2,
+		loadFlags:    loadFlags{Addr: strings.Join(addrs, ","), DataDir: a.Dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
+		messageFlags: messageFlags{InFlight: 4, Size: 128, Duration: time.Second, protocolFlag: protocolFlag{"json"}}, nodeFlags: nodeFlags{1}, Users: 2,
 	}
 	must(t, direct.Run())
 	text, err := os.ReadFile(direct.JSON)
@@ -51,8 +51,8 @@ func TestALoadOnSeveralNodesOutlastsTheLossOfOne(t *testing.T) {
 func TestALoadSaysWhoseUsageItHas(t *testing.T) {
 	a, b, _ := startCluster(t)
 	direct := LoadDirectCmd{
-		loadFlags: loadFlags{Addr: a.WebSocketAddr(), Internal: a.adminFlags().Addr, DataDir: a.Dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
-		talkFlags: talkFlags{InFlight: 1, Size: 128, Duration: time.Second, protocolFlag: protocolFlag{"json"}}, nodeFlags: nodeFlags{1}, Users: 2,
+		loadFlags:    loadFlags{Addr: a.WebSocketAddr(), Internal: a.adminFlags().Addr, DataDir: a.Dir, reportFlags: reportFlags{JSON: filepath.Join(t.TempDir(), "report"), NoProgress: true}},
+		messageFlags: messageFlags{InFlight: 1, Size: 128, Duration: time.Second, protocolFlag: protocolFlag{"json"}}, nodeFlags: nodeFlags{1}, Users: 2,
 	}
 	must(t, direct.Run())
 	text, err := os.ReadFile(direct.JSON)

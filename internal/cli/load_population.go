@@ -39,9 +39,9 @@ func (c *LoadConnectCmd) Run() error {
 }
 
 // openPlan is plan for the loads that have no closed loop: there, senders would wait for those who are away.
-func (t talkFlags) openPlan(kind string, away time.Duration) (loadtest.Plan, error) {
-	plan, err := t.plan(kind)
-	if plan.Away = away; err == nil && (t.Rate < 1 || away < 0) {
+func (f messageFlags) openPlan(kind string, away time.Duration) (loadtest.Plan, error) {
+	plan, err := f.plan(kind)
+	if plan.Away = away; err == nil && (f.Rate < 1 || away < 0) {
 		return plan, usage(fmt.Sprintf("--rate must be at least 1, because the load %s has no closed loop, and --away not negative", kind))
 	}
 	return plan, err
@@ -50,7 +50,7 @@ func (t talkFlags) openPlan(kind string, away time.Duration) (loadtest.Plan, err
 // LoadStormCmd measures how people come back after they were all cut off.
 type LoadStormCmd struct {
 	loadFlags
-	talkFlags
+	messageFlags
 	Users      int           `default:"10000" help:"Number of users who are cut off. Each four have a group with one more, who stays and writes."`
 	Bystanders int           `default:"400" help:"Number of users who stay, and write to each other in pairs."`
 	Away       time.Duration `default:"5s" help:"Time after which all come back at once."`
@@ -76,16 +76,16 @@ func (c *LoadStormCmd) Run() error {
 	return c.measure(plan, loadtest.StormConnections(plan), loadtest.Storm)
 }
 
-// lifeFlags are the flags of the loads whose people come and go.
-type lifeFlags struct {
+// churnFlags are the flags of the loads whose people come and go.
+type churnFlags struct {
 	loadFlags
-	talkFlags
+	messageFlags
 	Users int           `default:"2000" help:"Number of users."`
 	Churn int           `default:"100" help:"Number of people who leave each second. As many come back."`
 	Away  time.Duration `default:"2s" help:"How long each stays away."`
 }
 
-func (f lifeFlags) lifePlan(kind string) (loadtest.Plan, error) {
+func (f churnFlags) churnPlan(kind string) (loadtest.Plan, error) {
 	if f.Churn < 0 || f.Churn > loadtest.MaxRate {
 		return loadtest.Plan{}, usage(fmt.Sprintf("--churn must be from 0 to %d", loadtest.MaxRate))
 	}
@@ -95,7 +95,7 @@ func (f lifeFlags) lifePlan(kind string) (loadtest.Plan, error) {
 }
 
 // LoadChurnCmd measures pairs while people come and go.
-type LoadChurnCmd struct{ lifeFlags }
+type LoadChurnCmd struct{ churnFlags }
 
 // Help is what `kith load churn --help` says below its first line.
 func (LoadChurnCmd) Help() string {
@@ -109,7 +109,7 @@ recovered: back_p99 is the time from their wish to connect until they have all o
 
 // Run measures.
 func (c *LoadChurnCmd) Run() error {
-	plan, err := c.lifePlan("churn")
+	plan, err := c.churnPlan("churn")
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (c *LoadChurnCmd) Run() error {
 
 // LoadDayCmd measures the mixed day of a town.
 type LoadDayCmd struct {
-	lifeFlags
+	churnFlags
 	Members int     `default:"200" help:"Number of members of the largest groups."`
 	Reads   float64 `default:"1.5" help:"For each message, how often somebody marks a conversation as read."`
 	Typing  float64 `default:"1" help:"For each message, how often somebody types."`
@@ -140,7 +140,7 @@ const maxPerMessage = 100
 
 // Run measures.
 func (c *LoadDayCmd) Run() error {
-	plan, err := c.lifePlan("day")
+	plan, err := c.churnPlan("day")
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 type reportFlags struct {
 	SLO  string `name:"slo" placeholder:"TERMS" help:"What must hold, or the exit code is 7, such as 'p99<50ms,lost=0'. It can name every figure that --json lists."`
 	JSON string `name:"json" placeholder:"FILE" help:"Also write the report as JSON; - is standard output."`
-	formFlags
+	outputFlags
 	NoProgress bool `name:"no-progress" help:"Show no progress. It is only shown on a terminal."`
 
 	instead runner           // of running the plan once; may be nil
@@ -63,7 +63,7 @@ func (c *reportFlags) report(plan loadtest.Plan, run planRun) error {
 		return err
 	}
 	failure := plan.Failure(err, c.flags) // Else a script would take the files of an earlier run for those of this one.
-	return errors.Join(err, writeResult(c.JSON, func(out io.Writer) error { return result.WriteJSON(out, failure) }), c.formFlags.write(failure))
+	return errors.Join(err, writeResult(c.JSON, func(out io.Writer) error { return result.WriteJSON(out, failure) }), c.outputFlags.write(failure))
 }
 
 func runOnce(ctx context.Context, out io.Writer, plan loadtest.Plan, run planRun) (*loadtest.Report, error) {
@@ -94,5 +94,5 @@ func (c *reportFlags) recorded(ctx context.Context, p loadtest.Plan, run planRun
 
 // write writes the files that the flags ask for.
 func (c *reportFlags) write(report *loadtest.Report) error {
-	return errors.Join(writeResult(c.JSON, report.WriteJSON), c.formFlags.write(report.Result()))
+	return errors.Join(writeResult(c.JSON, report.WriteJSON), c.outputFlags.write(report.Result()))
 }

@@ -17,20 +17,20 @@ import (
 	"kith/loadtest/result"
 )
 
-// formFlags name the files that can be made from a result.
-type formFlags struct {
+// outputFlags name the files that can be made from a result.
+type outputFlags struct {
 	CSV  string `name:"csv" placeholder:"FILE" help:"Also write the figures, the parameters and each second as CSV; - is standard output."`
 	HTML string `name:"html" placeholder:"FILE" help:"Also write a page with plots, as one file that needs no network; - is standard output."`
 }
 
-func (f formFlags) write(r *result.Result) error {
+func (f outputFlags) write(r *result.Result) error {
 	return errors.Join(writeResult(f.CSV, r.WriteCSV), writeResult(f.HTML, func(out io.Writer) error { return page.Write(out, r) }))
 }
 
 // LoadShowCmd shows a saved result.
 type LoadShowCmd struct {
 	File string `arg:"" help:"A result, as --json has written it."`
-	formFlags
+	outputFlags
 }
 
 // Help is what `kith load show --help` says below its first line.
@@ -100,7 +100,7 @@ func prepareResults(read []string, files ...string) (out *os.File, _ error) {
 		}
 		if file == "-" {
 			out = os.Stderr
-		} else if err := tryWriting(file); err != nil {
+		} else if err := checkWritable(file); err != nil {
 			return nil, exit.Errorf(exit.Result, "the result could not be written: %w", err)
 		}
 	}
@@ -115,8 +115,8 @@ func isSameFile(a, b string) bool {
 	return a == b || os.SameFile(one, other)
 }
 
-// tryWriting leaves a file as it is. It does not open a pipe, whose reader would take that for the end.
-func tryWriting(file string) error {
+// checkWritable leaves a file as it is. It does not open a pipe, whose reader would take that for the end.
+func checkWritable(file string) error {
 	info, err := os.Lstat(file)
 	if err == nil && !info.Mode().IsRegular() && !info.IsDir() {
 		return nil
@@ -161,7 +161,7 @@ func (c *reportFlags) AfterApply(parsed *kong.Context) error {
 		if slices.Contains([]string{"json", "csv", "html", "no-progress"}, f.Name) {
 			continue
 		}
-		if value := stated(f); value != "" {
+		if value := flagValueText(f); value != "" {
 			c.flags = append(c.flags, result.Setting{Name: f.Name, Value: value})
 		}
 	}
@@ -175,8 +175,8 @@ func flagValues(command *kong.Node) (all []*kong.Value) {
 	return all
 }
 
-// stated returns the value of a flag for a result, or nothing if it has none.
-func stated(f *kong.Value) string {
+// flagValueText returns the value of a flag for a result, or nothing if it has none.
+func flagValueText(f *kong.Value) string {
 	switch value := f.Target.Interface().(type) {
 	case bool:
 		return map[bool]string{true: "yes", false: "no"}[value]

@@ -93,7 +93,7 @@ func (c *LoadSocketsCmd) Run() error {
 	}
 	connections, perNode := c.Connections, c.Connections
 	if c.Spawn {
-		room, err := roomOfNode(c.Nodes)
+		room, err := nodeCapacity(c.Nodes)
 		if err != nil {
 			return err
 		}
@@ -122,8 +122,8 @@ func evenShare(room, nodes int) int {
 	return room - int(deviations*math.Sqrt(float64(room)))
 }
 
-// roomOfNode returns how many users can connect to each of the nodes that --spawn starts.
-func roomOfNode(nodes int) (int, error) {
+// nodeCapacity returns how many users can connect to each of the nodes that --spawn starts.
+func nodeCapacity(nodes int) (int, error) {
 	set := loadtest.SpawnedSettings()
 	if nodes > 1 {
 		set = slices.Concat(set, []string{"cluster.listen=127.0.0.1:0"})
@@ -132,7 +132,7 @@ func roomOfNode(nodes int) (int, error) {
 	if err != nil {
 		return 0, exit.With(exit.Usage, err)
 	}
-	room, err := server.MostConnections(cfg)
+	room, err := server.MaxConnections(cfg)
 	if room -= spareConnections; err == nil && room < 1 {
 		return 0, exit.Errorf(exit.Machine, "the limit of open files leaves a server no room for connections: raise it (ulimit -n)")
 	}
@@ -144,7 +144,7 @@ func (c *loadFlags) perNode(connections int) (int, error) {
 	if !c.together {
 		return connections, loadtest.Fits(connections)
 	}
-	room, err := roomOfNode(c.nodes)
+	room, err := nodeCapacity(c.nodes)
 	if err == nil && connections > room*max(c.nodes, 1) {
 		return 0, exit.Errorf(exit.Machine, "the limit of open files allows each server process %d connections, which is too few for %d: raise it (ulimit -n), or use more nodes", room, connections)
 	}

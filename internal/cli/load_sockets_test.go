@@ -7,7 +7,7 @@ import (
 )
 
 func TestSeveralProcessesCanHaveAsManyUsersAsTheirNodesTake(t *testing.T) {
-	room, err := roomOfNode(3)
+	room, err := nodeCapacity(3)
 	must(t, err)
 	flags := loadFlags{together: true, nodes: 3}
 	if got, err := flags.perNode(3 * room); err != nil || got != room {

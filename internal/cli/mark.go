@@ -35,7 +35,7 @@ func (c *MarkCmd) Run() error { return c.Execute(os.Stdout) }
 func (c *MarkCmd) Execute(out io.Writer) error {
 	var done httpapi.MarkResult
 	req := httpapi.MarkRequest{Tenant: c.Tenant, User: c.User, Mark: c.Mark, Reason: c.Reason}
-	if err := c.ask(context.Background(), http.MethodPost, "/admin/mark", req, &done); err != nil {
+	if err := c.call(context.Background(), http.MethodPost, "/admin/mark", req, &done); err != nil {
 		return err
 	}
 	if c.JSON {

@@ -70,8 +70,8 @@ DEST/fingerprints: it then creates new keys, which signs everybody out.
 // Run restores.
 func (c *RestoreCmd) Run() error { return c.Execute(os.Stdout, os.Stderr) }
 
-// A restored is what --json prints.
-type restored struct {
+// A restoreReport is what --json prints.
+type restoreReport struct {
 	From     string `json:"from"`
 	DataDir  string `json:"data_dir"`
 	Verified bool   `json:"verified"`
@@ -129,7 +129,7 @@ func (c *RestoreCmd) Execute(out, terminal io.Writer) error {
 		return err
 	}
 	if c.JSON {
-		return printJSON(out, restored{From: from, DataDir: c.Dest, Verified: !c.NoVerify, CopyProgress: done, Objects: objects})
+		return printJSON(out, restoreReport{From: from, DataDir: c.Dest, Verified: !c.NoVerify, CopyProgress: done, Objects: objects})
 	}
 	note := undone
 	if c.Rehearsal {
@@ -282,8 +282,8 @@ func objectsBeside(store, filesDir string) (string, error) {
 	return "", nil
 }
 
-// A saved is what --json prints after --salvage.
-type saved struct {
+// A salvageReport is what --json prints after --salvage.
+type salvageReport struct {
 	From    string   `json:"from"`
 	DataDir string   `json:"data_dir"`
 	Lost    []string `json:"lost"` // descriptions of what could not be read
@@ -294,7 +294,7 @@ type saved struct {
 // salvage restores what is readable.
 func (c *RestoreCmd) salvage(from string, objects httpapi.BackupFiles, out, terminal io.Writer) error {
 	far := &progress{out: terminal}
-	result := saved{From: from, DataDir: c.Dest, Lost: []string{}, Objects: objects}
+	result := salvageReport{From: from, DataDir: c.Dest, Lost: []string{}, Objects: objects}
 	lost := func(text string) { result.Lost = append(result.Lost, text) }
 	var err error
 	result.SalvageProgress, err = storage.Salvage(from, filepath.Join(c.Dest, datadir.Store), c.Older,
@@ -343,10 +343,10 @@ func checkSalvaged(dir string, lost []string) error {
 		return err
 	}
 	view := db.View()
-	stamp, _, err := entity.ReadRevision(view)
+	revision, _, err := entity.ReadRevision(view)
 	switch {
 	case err != nil:
-	case stamp == 0 && len(lost) > 0:
+	case revision == 0 && len(lost) > 0:
 		err = fmt.Errorf("%s; %w", strings.Join(lost, "; "), entity.ErrNodeLost)
 	default:
 		err = entity.CheckNode(view)
@@ -363,9 +363,9 @@ func skipCommits(dir string) error {
 	if err != nil {
 		return err
 	}
-	stamp, last, err := entity.ReadRevision(db)
+	revision, last, err := entity.ReadRevision(db)
 	if err == nil {
-		err = db.Commit([]entity.Write{entity.RevisionRow(stamp+skippedCommits, last)})
+		err = db.Commit([]entity.Write{entity.RevisionRow(revision+skippedCommits, last)})
 	}
 	return errors.Join(err, db.Close())
 }

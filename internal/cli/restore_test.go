@@ -78,8 +78,8 @@ func TestASalvageCanTakeOlderRows(t *testing.T) {
 		if got := again.History(t, id); got[2] != "old" || got[3] != "new" {
 			t.Errorf("the table %s; the conversation has %v", name, got)
 		}
-		if stamp, _, err := entity.ReadRevision(again.DB); err != nil || stamp < lost+skippedCommits/2 {
-			t.Errorf("the last commit is %d (%v), and %d was used before", stamp, err, lost)
+		if revision, _, err := entity.ReadRevision(again.DB); err != nil || revision < lost+skippedCommits/2 {
+			t.Errorf("the last commit is %d (%v), and %d was used before", revision, err, lost)
 		}
 		again.Close(t)
 		must(t, (&VerifyCmd{Dir: to, Most: 10}).Execute(io.Discard, io.Discard))

@@ -36,7 +36,7 @@ func (c *SearchStatusCmd) Run() error { return c.Execute(os.Stdout) }
 // Execute is Run with explicit inputs and outputs.
 func (c *SearchStatusCmd) Execute(out io.Writer) error {
 	var index httpapi.SearchIndex
-	if err := c.ask(context.Background(), http.MethodGet, "/admin/search", nil, &index); err != nil {
+	if err := c.call(context.Background(), http.MethodGet, "/admin/search", nil, &index); err != nil {
 		return err
 	}
 	return printIndex(out, index, c.JSON)
@@ -66,11 +66,11 @@ func (c *SearchRebuildCmd) Run() error { return c.Execute(os.Stdout) }
 func (c *SearchRebuildCmd) Execute(out io.Writer) error {
 	var index httpapi.SearchIndex
 	shown, began := &progress{out: os.Stderr}, time.Now()
-	err := c.ask(context.Background(), http.MethodPost, "/admin/search/rebuild", struct{}{}, &index)
+	err := c.call(context.Background(), http.MethodPost, "/admin/search/rebuild", struct{}{}, &index)
 	for err == nil && index.Built < 1 {
 		shown.show("building the index: %.0f %% after %s", 100*index.Built, time.Since(began).Round(time.Second))
 		time.Sleep(rebuildPoll)
-		err = c.ask(context.Background(), http.MethodGet, "/admin/search", nil, &index)
+		err = c.call(context.Background(), http.MethodGet, "/admin/search", nil, &index)
 	}
 	if shown.clear(); err != nil {
 		return err

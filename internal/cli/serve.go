@@ -60,8 +60,8 @@ func (c *ServeCmd) load() (config.Config, error) {
 	return cfg, err
 }
 
-// tellSystemd does nothing unless the server is a unit of Type=notify.
-func tellSystemd(log *slog.Logger, state string) {
+// notifySystemd does nothing unless the server is a unit of Type=notify.
+func notifySystemd(log *slog.Logger, state string) {
 	if _, err := daemon.SdNotify(false, state); err != nil {
 		log.Warn("systemd cannot be told the state of the server", "error", err)
 	}
@@ -76,14 +76,14 @@ func (c *ServeCmd) serve(cfg config.Config, log *slog.Logger) error {
 		return err
 	}
 	n.Reread = c.load
-	go n.GiveBackMemory() // Until the node is told to stop.
+	go n.ReleaseIdleMemory() // Until the node is told to stop.
 	n.AwaitClock()
 	if err := n.Start(); err != nil {
 		return errors.Join(err, n.DB.Close())
 	}
 	signals := stopSignals() // Before anybody is told that it is ready.
 	defer signal.Stop(signals)
-	if err := c.welcome(os.Stdout, n); err != nil {
+	if err := c.printBanner(os.Stdout, n); err != nil {
 		return err
 	}
 	return wait(n, signals)
@@ -97,7 +97,7 @@ func stopSignals() chan os.Signal {
 
 // wait serves until a signal or a failure.
 func wait(n *server.Node, signals <-chan os.Signal) error {
-	tellSystemd(n.Log, daemon.SdNotifyReady)
+	notifySystemd(n.Log, daemon.SdNotifyReady)
 	stopped := make(chan struct{})
 	defer close(stopped)
 	var failure error
@@ -107,7 +107,7 @@ func wait(n *server.Node, signals <-chan os.Signal) error {
 			return failure // What was acknowledged is durable; a supervisor starts the node again.
 		}
 	case <-signals:
-		tellSystemd(n.Log, daemon.SdNotifyStopping) // Not after a failure: a node that is behind goes on in this process.
+		notifySystemd(n.Log, daemon.SdNotifyStopping) // Not after a failure: a node that is behind goes on in this process.
 	}
 	n.Log.Info("stopping; clients are told to reconnect")
 	ctx, cancel := context.WithTimeout(context.Background(), n.Config.ShutdownTimeout)

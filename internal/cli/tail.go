@@ -18,7 +18,7 @@ import (
 
 // TailCmd prints the events of a conversation, of a user or of all conversations as they happen.
 type TailCmd struct {
-	DoorFlags
+	ClientFlags
 
 	Log   string `arg:"" optional:"" help:"Log to follow: c:<conversation id>, or u: for the user's own."`
 	Since int64  `default:"-1" placeholder:"SEQ" help:"Begin after the event with this seq; 0 is the beginning. Default: now."`
@@ -74,7 +74,7 @@ func (c *TailCmd) Execute(ctx context.Context, out, notes io.Writer) error {
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	t := tail{out: out, colours: colours(out), conversation: conversation, plain: c.JSON, stop: cancel}
+	t := tailPrinter{out: out, colours: colours(out), conversation: conversation, plain: c.JSON, stop: cancel}
 	err = client.Follow(ctx, client.FollowConfig{
 		URL: u.String(), Token: c.token, Channel: channel, Since: c.Since,
 		Event: func(_ uint64, event []byte) { t.print(event) }, Signal: t.signal,
@@ -111,8 +111,8 @@ func (c *TailCmd) channel() (name string, conversation uint64, err error) {
 	return c.Log + id, 0, err
 }
 
-// A tail prints events, as text or as JSON.
-type tail struct {
+// A tailPrinter prints events, as text or as JSON.
+type tailPrinter struct {
 	out          io.Writer
 	colours      palette
 	plain        bool   // JSON
@@ -140,7 +140,7 @@ func parseEvent(text []byte) (tailEvent, error) {
 }
 
 // signal prints a signal, if it belongs to this log.
-func (t *tail) signal(text []byte) {
+func (t *tailPrinter) signal(text []byte) {
 	e, err := parseEvent(text)
 	if err != nil {
 		return // Signals may be lost.
@@ -152,7 +152,7 @@ func (t *tail) signal(text []byte) {
 }
 
 // print prints an event.
-func (t *tail) print(text []byte) {
+func (t *tailPrinter) print(text []byte) {
 	line := string(text)
 	if !t.plain {
 		e, err := parseEvent(text)

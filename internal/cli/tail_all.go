@@ -29,11 +29,11 @@ const (
 func (c *TailCmd) watch(ctx context.Context, out, notes io.Writer) error {
 	admin := AdminFlags{File: c.File, Set: c.Set, Addr: c.Addr}
 	req := httpapi.TailRequest{Who: rand.Text(), Tenant: c.Tenant, Reason: c.Content, Sudo: os.Getenv("SUDO_USER")}
-	w := watcher{out: out, colours: colours(out), json: c.JSON}
+	w := tailAllPrinter{out: out, colours: colours(out), json: c.JSON}
 	note := func(sentence string) { fmt.Fprintln(notes, "kith:", sentence) }
 	for lost := false; ; {
 		var news httpapi.TailResult
-		err := admin.ask(ctx, http.MethodPost, "/admin/tail", req, &news)
+		err := admin.call(ctx, http.MethodPost, "/admin/tail", req, &news)
 		wait := watchEvery
 		switch {
 		case ctx.Err() != nil:
@@ -72,32 +72,32 @@ func (c *TailCmd) greeting() string {
 	return "watching all conversations, without their contents; Ctrl-C ends it"
 }
 
-// A watcher prints events of many conversations.
-type watcher struct {
+// A tailAllPrinter prints events of many conversations.
+type tailAllPrinter struct {
 	out     io.Writer
 	colours palette
 	json    bool
 	names   int // width of the column of names
 }
 
-// A happening is an event with its conversation, as a line of JSON.
-type happening struct {
+// A tailRecord is an event with its conversation, as a line of JSON.
+type tailRecord struct {
 	Tenant         string `json:"tenant"`
 	ConversationID uint64 `json:"conversation_id"`
 	tailEvent
 }
 
 // print prints news. It ends without an error if the reader has, for example head.
-func (w *watcher) print(news httpapi.TailResult) error {
+func (p *tailAllPrinter) print(news httpapi.TailResult) error {
 	for _, e := range news.Events {
 		event, err := parseEvent(e.Event)
 		if err != nil {
 			return fmt.Errorf("read an event: %w", err)
 		}
-		if w.json {
-			err = printJSON(w.out, happening{e.Tenant, e.ConversationID, event})
+		if p.json {
+			err = printJSON(p.out, tailRecord{e.Tenant, e.ConversationID, event})
 		} else {
-			_, err = fmt.Fprintln(w.out, w.line(e, &event, news.Tenants > 1))
+			_, err = fmt.Fprintln(p.out, p.line(e, &event, news.Tenants > 1))
 		}
 		if errors.Is(err, syscall.EPIPE) {
 			return nil
@@ -110,25 +110,25 @@ func (w *watcher) print(news httpapi.TailResult) error {
 
 // line returns an event as a line of text. Each conversation has a colour of its own, as far as they
 // go.
-func (w *watcher) line(of httpapi.TailEvent, e *tailEvent, tenants bool) string {
+func (p *tailAllPrinter) line(of httpapi.TailEvent, e *tailEvent, tenants bool) string {
 	where := fmt.Sprint("c:", of.ConversationID)
 	if tenants {
 		where = of.Tenant + " " + where
 	}
 	by := printable(e.By)
-	w.names = max(w.names, min(widestName, utf8.RuneCountInString(by)))
+	p.names = max(p.names, min(widestName, utf8.RuneCountInString(by)))
 	text, said := words(e.Type), false
 	if e.Body != nil {
-		text, said = e.says()
+		text, said = e.describe()
 	}
 	if !said {
-		text = w.colours.paint(faint, text)
+		text = p.colours.paint(faint, text)
 	}
 	hues := []string{green, yellow, blue, magenta, cyan}
 	return strings.Join([]string{
-		w.colours.paint(faint, time.UnixMilli(e.At).Format(clock)),
-		w.colours.paint(hues[of.ConversationID%uint64(len(hues))], fmt.Sprintf("%-18s", where)),
-		w.colours.paint(bold, by) + strings.Repeat(" ", max(0, w.names-utf8.RuneCountInString(by))),
+		p.colours.paint(faint, time.UnixMilli(e.At).Format(clock)),
+		p.colours.paint(hues[of.ConversationID%uint64(len(hues))], fmt.Sprintf("%-18s", where)),
+		p.colours.paint(bold, by) + strings.Repeat(" ", max(0, p.names-utf8.RuneCountInString(by))),
 		text,
 	}, "  ")
 }

@@ -65,7 +65,7 @@ func TestWhatATailOfEverythingRefuses(t *testing.T) {
 		{TailCmd{Since: -1, Log: "c:1", Content: "x"}, "--content needs --all"},
 		{TailCmd{Since: -1, Log: "c:1", All: true}, "leave out the log"},
 		{TailCmd{Since: 5, All: true}, "leave out the log"},
-		{TailCmd{Since: -1, All: true, DoorFlags: DoorFlags{Addr: s.adminFlags().Addr, Tenant: "nobody"}}, "there is no tenant nobody"},
+		{TailCmd{Since: -1, All: true, ClientFlags: ClientFlags{Addr: s.adminFlags().Addr, Tenant: "nobody"}}, "there is no tenant nobody"},
 	} {
 		if err := c.cmd.Execute(t.Context(), newLineWriter(), newLineWriter()); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: %v, want %q", c.cmd, err, c.want)

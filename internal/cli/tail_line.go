@@ -23,7 +23,7 @@ func (e *tailEvent) line(p palette) string {
 	if e.Seq != 0 {
 		seq = fmt.Sprintf("%7d", e.Seq)
 	}
-	text, said := e.says()
+	text, said := e.describe()
 	if !said {
 		text = p.paint(faint, text)
 	}
@@ -34,9 +34,9 @@ func (e *tailEvent) line(p palette) string {
 	return p.paint(faint, when+" "+seq) + "  " + by + text
 }
 
-// says describes an event, and reports whether it is a message. Events of other types are
+// describe describes an event, and reports whether it is a message. Events of other types are
 // described by their fields.
-func (e *tailEvent) says() (text string, said bool) {
+func (e *tailEvent) describe() (text string, said bool) {
 	b := object(e.Body)
 	switch e.Type {
 	case "MessageSent":

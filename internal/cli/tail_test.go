@@ -58,7 +58,7 @@ func TestATailBeginsWhereItIsToldTo(t *testing.T) {
 		s.SendText(t, "ann", conversation, fmt.Sprint("message ", n))
 	}
 	for _, since := range []int64{0, 3, 6} {
-		c := TailCmd{DoorFlags: s.userFlags("bob", "ws://"+s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: since, JSON: true}
+		c := TailCmd{ClientFlags: s.userFlags("bob", "ws://"+s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: since, JSON: true}
 		out, _, stop := startTail(t, c)
 		for want := uint64(since) + 1; want <= 6; want++ {
 			if got := seqOf(t, out.next(t)); got != want {
@@ -67,7 +67,7 @@ func TestATailBeginsWhereItIsToldTo(t *testing.T) {
 		}
 		must(t, stop())
 	}
-	c := TailCmd{DoorFlags: s.userFlags("bob", "ws://"+s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: 7}
+	c := TailCmd{ClientFlags: s.userFlags("bob", "ws://"+s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: 7}
 	if err := c.Execute(t.Context(), newLineWriter(), newLineWriter()); err == nil || !strings.Contains(err.Error(), "the log only has events 1 to 6") {
 		t.Errorf("since 7 of 6: %v", err)
 	}
@@ -80,7 +80,7 @@ func TestATailLosesAndDoublesNothing(t *testing.T) {
 	s := startServer(t, dir)
 	conversation := s.OpenDirect(t)
 	network := newFlakyProxy(t, s.WebSocketAddr())
-	c := TailCmd{DoorFlags: s.userFlags("bob", network.Addr().String()), Log: "c:" + conversation.String(), Since: 0, JSON: true}
+	c := TailCmd{ClientFlags: s.userFlags("bob", network.Addr().String()), Log: "c:" + conversation.String(), Since: 0, JSON: true}
 	out, notes, stop := startTail(t, c)
 	if got := seqOf(t, out.next(t)); got != 1 {
 		t.Fatalf("it begins with event %d", got)
@@ -112,7 +112,7 @@ func TestATailLosesAndDoublesNothing(t *testing.T) {
 func TestATailIsReadable(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	conversation := s.OpenDirect(t)
-	c := TailCmd{DoorFlags: s.userFlags("bob", s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: 0}
+	c := TailCmd{ClientFlags: s.userFlags("bob", s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: 0}
 	out, _, _ := startTail(t, c)
 	read := func(want string) {
 		t.Helper()
@@ -135,14 +135,14 @@ func TestATailIsReadable(t *testing.T) {
 func TestOnesOwnLogNeedsNoName(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	ann := s.userFlags("ann", s.WebSocketAddr())
-	out, _, _ := startTail(t, TailCmd{DoorFlags: ann, Log: "u:", Since: 0})
+	out, _, _ := startTail(t, TailCmd{ClientFlags: ann, Log: "u:", Since: 0})
 	conversation := s.OpenDirect(t)
 	for line := ""; !strings.HasSuffix(line, "is in the conversation c:"+conversation.String()+" with bob"); {
 		line = out.next(t)
 	}
 	token, err := ann.token()
 	must(t, err)
-	byToken, _, _ := startTail(t, TailCmd{DoorFlags: DoorFlags{Addr: s.WebSocketAddr(), Token: token}, Log: "u:", Since: 0})
+	byToken, _, _ := startTail(t, TailCmd{ClientFlags: ClientFlags{Addr: s.WebSocketAddr(), Token: token}, Log: "u:", Since: 0})
 	if line := byToken.next(t); !strings.Contains(line, "user created") {
 		t.Errorf("the first line is %q", line)
 	}
@@ -154,13 +154,13 @@ func TestWhatCannotBeFollowedSaysWhy(t *testing.T) {
 	ann := s.userFlags("ann", s.WebSocketAddr())
 	for _, c := range []struct {
 		log   string
-		flags DoorFlags
+		flags ClientFlags
 		code  int
 		want  string
 	}{
 		{"c:" + conversation.String(), s.userFlags("eve", s.WebSocketAddr()), exitRefused, "there is no log c:" + conversation.String() + ", or you may not read it"},
 		{"u:bob", ann, exitRefused, "there is no log u:bob, or you may not read it"},
-		{"c:17", DoorFlags{Addr: s.WebSocketAddr(), Token: "x"}, exitRefused, "unauthorized: "},
+		{"c:17", ClientFlags{Addr: s.WebSocketAddr(), Token: "x"}, exitRefused, "unauthorized: "},
 		{"c:hello", ann, exitUsage, "is invalid; use c:<conversation id>, which"},
 		{"c:0", ann, exitUsage, "is invalid; use c:<conversation id>, which"},
 		{"hello", ann, exitUsage, "is invalid; use c:<conversation id>, or"},
@@ -168,7 +168,7 @@ func TestWhatCannotBeFollowedSaysWhy(t *testing.T) {
 		{"c:17", s.userFlags("ann", s.HTTPURL()), exitUsage, "needs a WebSocket address"},
 		{"c:17", s.userFlags("ann", "127.0.0.1:1"), exitError, "connection refused"},
 	} {
-		err := (&TailCmd{DoorFlags: c.flags, Log: c.log, Since: -1}).Execute(t.Context(), newLineWriter(), newLineWriter())
+		err := (&TailCmd{ClientFlags: c.flags, Log: c.log, Since: -1}).Execute(t.Context(), newLineWriter(), newLineWriter())
 		if err == nil || ExitCode(err) != c.code || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v (exit code %d), want %d and %q", c.log, err, ExitCode(err), c.code, c.want)
 		}
@@ -186,7 +186,7 @@ func TestATailEndsWithTheMembership(t *testing.T) {
 	s.MustCall(t, "bob", "Groups.Join", `{"conversation_id":`+group.ID.String()+`}`, &reply)
 	out, notes := newLineWriter(), newLineWriter()
 	over := make(chan error, 1)
-	c := TailCmd{DoorFlags: s.userFlags("bob", s.WebSocketAddr()), Log: "c:" + group.ID.String(), Since: 0}
+	c := TailCmd{ClientFlags: s.userFlags("bob", s.WebSocketAddr()), Log: "c:" + group.ID.String(), Since: 0}
 	go func() { over <- c.Execute(t.Context(), out, notes) }()
 	out.next(t) // It listens.
 	s.MustCall(t, "ann", "Groups.Remove", `{"conversation_id":`+group.ID.String()+`,"user_id":"bob"}`, &reply)
@@ -211,7 +211,7 @@ func TestATailEndsWhenNobodyReads(t *testing.T) {
 	must(t, err)
 	must(t, read.Close())
 	defer func() { must(t, write.Close()) }()
-	c := TailCmd{DoorFlags: s.userFlags("ann", s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: 0}
+	c := TailCmd{ClientFlags: s.userFlags("ann", s.WebSocketAddr()), Log: "c:" + conversation.String(), Since: 0}
 	if err := c.Execute(t.Context(), write, newLineWriter()); err != nil {
 		t.Errorf("it ended with %v", err)
 	}
@@ -229,7 +229,7 @@ func TestEventsAreWords(t *testing.T) {
 		{`{"type":"Typing","by":"ann","body":{}}`, "      ·  ann typing"},
 	} {
 		var out bytes.Buffer
-		tail := tail{out: &out}
+		tail := tailPrinter{out: &out}
 		tail.print([]byte(c.text))
 		if got := strings.TrimSuffix(out.String(), "\n"); got != strings.Repeat(" ", len(clock)+1)+c.want {
 			t.Errorf("%s is shown as %q, want %q", c.text, got, c.want)

@@ -53,7 +53,7 @@ func (c *TokenCmd) Execute(out io.Writer, environ []string, now time.Time) error
 	if err != nil {
 		return err
 	}
-	token, err := mint(cfg, claims)
+	token, err := signToken(cfg, claims)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (c *TokenCmd) issue(cfg config.Config, now time.Time) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return mint(cfg, claims)
+	return signToken(cfg, claims)
 }
 
 // claims returns the claims of the token.
@@ -120,8 +120,8 @@ func subject(token string) (string, error) {
 	return "", usage("the token is invalid: it has no user id")
 }
 
-// mint signs claims with their tenant's key in the data folder.
-func mint(cfg config.Config, claims auth.Claims) (string, error) {
+// signToken signs claims with their tenant's key in the data folder.
+func signToken(cfg config.Config, claims auth.Claims) (string, error) {
 	path := auth.OwnKeyPath(cfg.DataDir, claims.Tenant)
 	private, err := auth.ReadOwnKey(path)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -123,7 +123,7 @@ func TestTokensArePrintedOnATerminalAlone(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	for _, c := range []ServeCmd{{}, {JSON: true}} {
 		var out bytes.Buffer
-		must(t, c.welcome(&out, s.Node))
+		must(t, c.printBanner(&out, s.Node))
 		if text := out.String(); !strings.Contains(text, s.WebSocketAddr()) || strings.Contains(text, "eyJ") {
 			t.Errorf("printed\n%s", text)
 		}

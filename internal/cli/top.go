@@ -40,8 +40,8 @@ writes, is shown as a dash and missing in JSON. Ctrl-C ends it.`
 }
 
 const (
-	// topEvery is the time between two pictures, and topPatience how long the server may take for one.
-	topEvery, topPatience = 2 * time.Second, 10 * time.Second
+	// topEvery is the time between two pictures, and topTimeout how long the server may take for one.
+	topEvery, topTimeout = 2 * time.Second, 10 * time.Second
 	// sparkLength is how many earlier values are drawn beside a figure: a minute.
 	sparkLength = 30
 	// topColumns is where sentences are broken.
@@ -65,7 +65,7 @@ func (c *TopCmd) Execute(ctx context.Context, out io.Writer) error {
 		fmt.Fprint(out, enterScreen)
 		defer fmt.Fprint(out, leaveScreen)
 	}
-	for earlier := []monitor.Figures{}; ; {
+	for earlier := []monitor.Stats{}; ; {
 		o, err := c.overview(ctx)
 		earlier = append(earlier[max(0, len(earlier)-sparkLength+1):], o.Now)
 		switch {
@@ -77,7 +77,7 @@ func (c *TopCmd) Execute(ctx context.Context, out io.Writer) error {
 		case c.JSON:
 			err = printJSON(out, o)
 		case screen:
-			_, err = fmt.Fprint(out, clearScreen+fitted(topText(o, earlier, colours(out))))
+			_, err = fmt.Fprint(out, clearScreen+fitToTerminal(topText(o, earlier, colours(out))))
 		default:
 			_, err = fmt.Fprint(out, topText(o, nil, colours(out)))
 		}
@@ -92,9 +92,9 @@ func (c *TopCmd) Execute(ctx context.Context, out io.Writer) error {
 }
 
 func (c *TopCmd) overview(ctx context.Context) (o console.Overview, err error) {
-	ctx, cancel := context.WithTimeout(ctx, topPatience)
+	ctx, cancel := context.WithTimeout(ctx, topTimeout)
 	defer cancel()
-	err = c.ask(ctx, http.MethodPost, "/admin/overview", console.OverviewRequest{}, &o)
+	err = c.call(ctx, http.MethodPost, "/admin/overview", console.OverviewRequest{}, &o)
 	return o, err
 }
 
@@ -113,7 +113,7 @@ var topLines = []struct {
 	{"Free disk", monitor.Free, "%.1f", "GB", 1e-9},
 }
 
-func topText(o console.Overview, earlier []monitor.Figures, p palette) string {
+func topText(o console.Overview, earlier []monitor.Stats, p palette) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s on %s, up %v\n\n", p.paint(bold, "Kith"), o.Server.Version, o.Server.Name, o.At.Sub(o.Server.Started).Round(time.Second))
 	for _, n := range o.Notices {
@@ -127,7 +127,7 @@ func topText(o console.Overview, earlier []monitor.Figures, p palette) string {
 		if v, known := o.Now[l.figure]; known {
 			value = fmt.Sprintf(l.format, v*l.factor)
 		}
-		line := fmt.Sprintf("%-16s%s %-10s%s", l.name, p.paint(bold, fmt.Sprintf("%10s", value)), l.unit, p.paint(cyan, spark(earlier, l.figure)))
+		line := fmt.Sprintf("%-16s%s %-10s%s", l.name, p.paint(bold, fmt.Sprintf("%10s", value)), l.unit, p.paint(cyan, sparkline(earlier, l.figure)))
 		fmt.Fprintln(&b, strings.TrimRight(line, " "))
 	}
 	if len(o.Methods) > 0 {
@@ -139,7 +139,7 @@ func topText(o console.Overview, earlier []monitor.Figures, p palette) string {
 	return b.String()
 }
 
-func spark(all []monitor.Figures, figure string) (line string) {
+func sparkline(all []monitor.Stats, figure string) (line string) {
 	bars, highest := []rune("▁▂▃▄▅▆▇"), 0.0
 	for _, f := range all {
 		highest = max(highest, f[figure])
@@ -155,11 +155,11 @@ func spark(all []monitor.Figures, figure string) (line string) {
 }
 
 func indented(text string) string {
-	return "  " + strings.Join(config.Wrapped(text, topColumns), "\n  ")
+	return "  " + strings.Join(config.WrapText(text, topColumns), "\n  ")
 }
 
-// fitted returns the lines that the terminal has room for.
-func fitted(text string) string {
+// fitToTerminal returns the lines that the terminal has room for.
+func fitToTerminal(text string) string {
 	lines := strings.Split(text, "\n")
 	if size, err := unix.IoctlGetWinsize(unix.Stdout, unix.TIOCGWINSZ); err == nil && size.Row > 0 {
 		lines = lines[:min(len(lines), int(size.Row))]

@@ -17,7 +17,7 @@ func TestTopCountsMessagesAtBothDoors(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	talk := s.OpenDirect(t)
 	s.SendText(t, "ann", talk, "over HTTP")
-	send := CallCmd{DoorFlags: s.userFlags("bob", s.WebSocketURL()), Method: "Messages.Send", Request: `{"conversation_id":` + talk.String() + `}`, Timeout: servertest.Timeout}
+	send := CallCmd{ClientFlags: s.userFlags("bob", s.WebSocketURL()), Method: "Messages.Send", Request: `{"conversation_id":` + talk.String() + `}`, Timeout: servertest.Timeout}
 	if send.Execute(nil, io.Discard) == nil {
 		t.Fatal("an empty message was sent")
 	}

@@ -42,7 +42,7 @@ func TestTheCommandThatDevSuggestsSignsSomebodyIn(t *testing.T) {
 		s := startServer(t, filepath.Join(t.TempDir(), "ann's folder"))
 		s.Config.ClockSpeed = clock
 		dev := DevCmd{Flags: config.Flags{ListenWS: "127.0.0.1:8123"}, Clock: clock, Logs: t.TempDir()}
-		banner := captureTerminal(t, func() error { return dev.people(t.Context(), s.Node) })
+		banner := captureTerminal(t, func() error { return dev.simulateUsers(t.Context(), s.Node) })
 		command := regexp.MustCompile(`kith token (NAME --link[^\r]*?)(\. |\r)`).FindStringSubmatch(banner)
 		if command == nil {
 			t.Fatalf("it says %s", banner)

@@ -11,10 +11,10 @@ import (
 // MostConnections bounds max_connections. Linux allows a process 1,048,576 open files, unless fs.nr_open is raised.
 const MostConnections = 1_000_000
 
-// PublicDoor returns the first address for clients that other machines can reach, or "".
-func (c Config) PublicDoor() string {
-	doors := []struct{ key, address string }{{"listen.ws", c.Listen.WS}, {"listen.tcp", c.Listen.TCP}, {"listen.http", c.Listen.ForHTTP()}}
-	for _, d := range doors {
+// PublicListener returns the first address for clients that other machines can reach, or "".
+func (c Config) PublicListener() string {
+	listeners := []struct{ key, address string }{{"listen.ws", c.Listen.WS}, {"listen.tcp", c.Listen.TCP}, {"listen.http", c.Listen.ForHTTP()}}
+	for _, d := range listeners {
 		host, _, err := net.SplitHostPort(d.address)
 		if err == nil && !ratelimit.IsLoopback(host) {
 			return d.key + " " + d.address

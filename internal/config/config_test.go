@@ -36,7 +36,7 @@ func write(t testing.TB, text string) string {
 // value is that of a key of a policy.
 func value(p policy.Policy, key string) any { return policy.KeyOf(key).Value(&p) }
 
-func TestWithoutAnythingThereIsADemoTenantOnLoopback(t *testing.T) {
+func TestLoad_DefaultsToDemoTenantOnLoopback(t *testing.T) {
 	c, err := Load(Flags{}, nil)
 	must(t, err)
 	if want := Default(); !reflect.DeepEqual(c, want) {
@@ -46,8 +46,8 @@ func TestWithoutAnythingThereIsADemoTenantOnLoopback(t *testing.T) {
 	if len(c.Tenants) != 1 || !reflect.DeepEqual(c.Tenants["demo"].Policy, dev) {
 		t.Errorf("tenants = %+v, want demo with the profile dev", c.Tenants)
 	}
-	if c.PublicDoor() != "" {
-		t.Errorf("%s is public", c.PublicDoor())
+	if c.PublicListener() != "" {
+		t.Errorf("%s is public", c.PublicListener())
 	}
 }
 
@@ -105,7 +105,7 @@ jwks = "/etc/kith/acme.json"
 profile = "easemob"
 `
 
-func TestAFileSetsEachKind(t *testing.T) {
+func TestLoad_FileSetsEveryType(t *testing.T) {
 	c, err := Load(Flags{File: write(t, full)}, nil)
 	must(t, err)
 	acme, _ := policy.Profile("chatters")
@@ -145,7 +145,7 @@ func TestAFileSetsEachKind(t *testing.T) {
 	}
 }
 
-func TestFlagsOverrideTheEnvironmentAndItTheFile(t *testing.T) {
+func TestLoad_FlagsOverrideEnvOverrideFile(t *testing.T) {
 	path := write(t, full)
 	environ := []string{
 		"KITH_LISTEN__WS=127.0.0.1:1", "KITH_LISTEN__HTTP=127.0.0.1:2", "KITH_MAX_CONNECTIONS=7", "KITH_ORIGINS=https://a.example, https://b.example",
@@ -170,7 +170,7 @@ func TestFlagsOverrideTheEnvironmentAndItTheFile(t *testing.T) {
 	}
 }
 
-func TestTheDemoTenantCanBeChangedAndReplaced(t *testing.T) {
+func TestLoad_DemoTenantCanBeChangedOrReplaced(t *testing.T) {
 	c, err := Load(Flags{Set: []string{"tenants.demo.policy.edit_window=1h"}}, nil)
 	must(t, err)
 	if demo := c.Tenants["demo"]; demo.Profile != "dev" || value(demo.Policy, "edit_window") != time.Hour {
@@ -183,7 +183,7 @@ func TestTheDemoTenantCanBeChangedAndReplaced(t *testing.T) {
 	}
 }
 
-func TestMistakesAreNamedWithWhatIsAllowed(t *testing.T) {
+func TestLoad_ErrorsListAllowedValues(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{`lisen = 1`, "lisen is not a setting; did you mean listen?"},
 		{`[listen]` + "\n" + `wss = "x"`, "listen.wss is not a setting; did you mean listen.ws?"},
@@ -257,7 +257,7 @@ func TestMistakesAreNamedWithWhatIsAllowed(t *testing.T) {
 	}
 }
 
-func TestMistakesInTheEnvironmentAreNamedAsThere(t *testing.T) {
+func TestLoad_ErrorsNameEnvVariables(t *testing.T) {
 	for pair, want := range map[string]string{
 		"KITH_LISTEN__WSS=x":    "environment: KITH_LISTEN__WSS is not a setting; did you mean KITH_LISTEN__WS?",
 		"KITH_LISTEN_WS=x":      "environment: KITH_LISTEN_WS is not a setting; did you mean KITH_LISTEN__WS?",
@@ -281,7 +281,7 @@ func TestMistakesInTheEnvironmentAreNamedAsThere(t *testing.T) {
 	}
 }
 
-func TestMistakesInFlagsAreNamed(t *testing.T) {
+func TestLoad_ErrorsNameFlags(t *testing.T) {
 	for flag, want := range map[string]string{
 		"listen.ws":     "--set listen.ws has no value",
 		"listen.wss=1":  "flags: listen.wss is not a setting; did you mean listen.ws?",
@@ -295,7 +295,7 @@ func TestMistakesInFlagsAreNamed(t *testing.T) {
 	}
 }
 
-func TestAllMistakesAreSaidAtOnce(t *testing.T) {
+func TestLoad_ReportsAllErrors(t *testing.T) {
 	_, err := Load(Flags{File: write(t, "a = 1\nb = 2"), LogLevel: "x"}, []string{"KITH_C=3"})
 	if err == nil || strings.Count(err.Error(), "\n") != 3 {
 		t.Errorf("%v\nwant four lines", err)
@@ -303,7 +303,7 @@ func TestAllMistakesAreSaidAtOnce(t *testing.T) {
 }
 
 // Whoever reads a token is its user.
-func TestTokensAreNotSentInClear(t *testing.T) {
+func TestValidate_RejectsPlaintextTokens(t *testing.T) {
 	for _, address := range []string{":8000", "0.0.0.0:8000", "[::]:8000", "192.0.2.1:8000", "example.org:8000"} {
 		for _, key := range []string{"listen.ws", "listen.tcp", "listen.http"} {
 			_, err := Load(Flags{Set: []string{key + "=" + address}}, nil)
@@ -325,7 +325,7 @@ func TestTokensAreNotSentInClear(t *testing.T) {
 }
 
 // This is all that a public server needs. Its tenant has a profile that bounds requests.
-func TestAPublicServerIsTwoLines(t *testing.T) {
+func TestLoad_MinimalPublicServer(t *testing.T) {
 	c, err := Load(Flags{File: write(t, "listen.ws = \":443\"\ntls.domains = [\"chat.example.com\"]\n")}, nil)
 	must(t, err)
 	if p := c.Tenants[demoTenant].Policy; p.Name != publicProfile || ratelimit.RequestsPerMinute.Of(&p) == 0 {
@@ -338,7 +338,7 @@ func TestAPublicServerIsTwoLines(t *testing.T) {
 	}
 }
 
-func TestATenantsKeysAreThoseItNamesOrOneThatIsMade(t *testing.T) {
+func TestKeys_ConfiguredOrGenerated(t *testing.T) {
 	dir := t.TempDir()
 	c, err := Load(Flags{DataDir: dir}, nil)
 	must(t, err)
@@ -367,7 +367,7 @@ func TestATenantsKeysAreThoseItNamesOrOneThatIsMade(t *testing.T) {
 }
 
 // Each field of the configuration can be set, and the shape of a tag is a key's.
-func TestEachFieldHasAKindThatCanBeSet(t *testing.T) {
+func TestDecode_SupportsEveryField(t *testing.T) {
 	var walk func(reflect.Value)
 	walk = func(v reflect.Value) {
 		for i := range v.NumField() {
@@ -407,7 +407,7 @@ func FuzzFile(f *testing.F) {
 	})
 }
 
-func TestMistakesInTheSettingsOfSignInAreNamed(t *testing.T) {
+func TestValidate_ReportsInvalidSignInSettings(t *testing.T) {
 	for _, setting := range []string{
 		"accounts=mine", "sign_in.url=chat.example/x", "sign_in.mail.server=smtp.example", "sign_in.phone.url=http://sms.example",
 		"sign_in.phone.countries=44", "sign_in.providers.corp.issuer=http://id.example", "sign_in.providers.corp.isuer=x",
@@ -419,7 +419,7 @@ func TestMistakesInTheSettingsOfSignInAreNamed(t *testing.T) {
 	}
 }
 
-func TestTheLongestAuthTimeoutIsEverybodys(t *testing.T) {
+func TestAuthTimeout_IsLongestOfAllTenants(t *testing.T) {
 	c, err := Load(Flags{File: write(t, full), Set: []string{"tenants.acme.policy.auth_timeout=9s"}}, nil)
 	must(t, err)
 	if got := c.AuthTimeout(); got != 9*time.Second {

@@ -365,15 +365,15 @@ func toList(value any) ([]string, bool) {
 func nearest(name string, candidates []string) string {
 	best, least := "", max(2, len(name)/3)+1
 	for _, c := range candidates {
-		if n := Edits(name, c); n < least {
+		if n := EditDistance(name, c); n < least {
 			best, least = c, n
 		}
 	}
 	return best
 }
 
-// Edits is the Levenshtein distance of two texts, in bytes.
-func Edits(a, b string) int {
+// EditDistance is the Levenshtein distance of two texts, in bytes.
+func EditDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j

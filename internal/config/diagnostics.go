@@ -13,30 +13,30 @@ import (
 	"kith/internal/service/signin"
 )
 
-// A Fault is an error in a configuration.
-type Fault struct {
+// A Diagnostic is an error in a configuration.
+type Diagnostic struct {
 	File string `json:"file,omitempty"`
 	Line int    `json:"line,omitempty"` // 0: not in the file
 	Text string `json:"text"`
 }
 
-func (f Fault) String() string {
+func (d Diagnostic) String() string {
 	switch {
-	case f.Line != 0:
-		return fmt.Sprintf("%s:%d: %s", f.File, f.Line, f.Text)
+	case d.Line != 0:
+		return fmt.Sprintf("%s:%d: %s", d.File, d.Line, d.Text)
 	default:
-		return f.Text
+		return d.Text
 	}
 }
 
 // Check returns the name of the configuration file, and all that is wrong with the settings and with the files that they name.
-func Check(flags Flags, environ []string) (file string, faults []Fault) {
+func Check(flags Flags, environ []string) (file string, faults []Diagnostic) {
 	config, err := Load(flags, environ)
 	if err == nil {
 		err = config.ReadFiles()
 	}
 	l, _ := fileLayer(flags.File, environ) // If it cannot be read, err says so.
-	return l.name, placeFaults(l.name, err)
+	return l.name, locateErrors(l.name, err)
 }
 
 // ReadFiles checks the files with keys, certificates, tokens and terms.
@@ -63,7 +63,7 @@ func (c Config) ReadFiles() error {
 		if err := c.Tenants[name].Push.CheckFiles(); err != nil {
 			errs = append(errs, fmt.Errorf("tenants.%s.push.%w", name, err))
 		}
-		if err := c.Translating(name).CheckFiles(); err != nil {
+		if err := c.TranslationConfig(name).CheckFiles(); err != nil {
 			errs = append(errs, fmt.Errorf("tenants.%s.%w", name, err))
 		}
 		if _, err := signin.ReadGeoIP(c.Tenants[name].SignIn.NetworkMaps); err != nil {
@@ -78,9 +78,9 @@ func (c Config) ReadFiles() error {
 	return errors.Join(errs...)
 }
 
-// placeFaults splits an error into its lines, and finds the line of the file for each.
-func placeFaults(file string, err error) []Fault {
-	faults := []Fault{}
+// locateErrors splits an error into its lines, and finds the line of the file for each.
+func locateErrors(file string, err error) []Diagnostic {
+	faults := []Diagnostic{}
 	if err == nil {
 		return faults
 	}
@@ -88,7 +88,7 @@ func placeFaults(file string, err error) []Fault {
 	lines := keyLines(string(text))
 	for line := range strings.Lines(err.Error()) {
 		line = strings.TrimSpace(line)
-		f := Fault{Text: line}
+		f := Diagnostic{Text: line}
 		said := strings.TrimPrefix(line, file+": ")
 		key, _, _ := strings.Cut(said, " ")
 		// Errors in the environment or in flags begin with another name, which is not found.
@@ -108,19 +108,19 @@ func keyLines(text string) map[string]int {
 		line = strings.TrimSpace(line)
 		if name, ok := strings.CutPrefix(line, "["); ok {
 			name, _, _ = strings.Cut(name, "]")
-			section = bare(name)
+			section = normalizeKey(name)
 			at[section] = n
 			continue
 		}
 		if key, _, ok := strings.Cut(line, "="); ok && !strings.HasPrefix(line, "#") {
-			at[join(section, bare(key))] = n
+			at[join(section, normalizeKey(key))] = n
 		}
 	}
 	return at
 }
 
-// bare is a key without quotes and spaces.
-func bare(key string) string {
+// normalizeKey is a key without quotes and spaces.
+func normalizeKey(key string) string {
 	return strings.Map(func(r rune) rune {
 		if strings.ContainsRune("\"' \t", r) {
 			return -1

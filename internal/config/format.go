@@ -85,7 +85,7 @@ func Tree(c Config) map[string]any {
 func (s section) tree() map[string]any {
 	tree := map[string]any{}
 	for _, v := range s.values {
-		tree[v.name] = v.shown()
+		tree[v.name] = v.displayValue()
 	}
 	for _, below := range s.below {
 		into, path := tree, strings.Split(strings.TrimPrefix(below.key[len(s.key):], "."), ".")
@@ -114,9 +114,9 @@ func Flat(c Config) map[string]string {
 	return values
 }
 
-// shown is the value as a person writes it in the file: text, a number, true or
+// displayValue is the value as a person writes it in the file: text, a number, true or
 // false, or a list of texts.
-func (s setting) shown() any {
+func (s setting) displayValue() any {
 	switch v := s.value.Interface().(type) {
 	case time.Duration:
 		return DurationText(v)
@@ -184,7 +184,7 @@ func DurationText(d time.Duration) string {
 
 // toml is the value as the file has it.
 func (s setting) toml() string {
-	switch v := s.shown().(type) {
+	switch v := s.displayValue().(type) {
 	case int64:
 		if isBytes(s.name) {
 			return bytesText(v)

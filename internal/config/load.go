@@ -71,7 +71,7 @@ func compose(layers ...layer) (Config, error) {
 	merged := layer{name: "configuration", values: all, spell: dotted}
 	addDemo(merged.values, profileFor(merged.values))
 	c := Default()
-	c.fit(MemoryOf(os.DirFS("/")))
+	c.fitToMemory(MemoryOf(os.DirFS("/")))
 	if problems := decode(&c, merged.values); len(problems) > 0 {
 		return Config{}, errors.Join(merged.errors(problems)...)
 	}
@@ -99,7 +99,7 @@ func merge(dst, src map[string]any) {
 func profileFor(values map[string]any) string {
 	c := Default()
 	decode(&c, map[string]any{"listen": values["listen"]}) // Its problems are reported later.
-	if c.PublicDoor() != "" {
+	if c.PublicListener() != "" {
 		return publicProfile
 	}
 	return DemoProfile

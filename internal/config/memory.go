@@ -18,10 +18,10 @@ import (
 // kernel's files and sockets.
 const GoShare = 2
 
-// fit reduces the defaults to the size of the memory; 0: unknown. Configured values are not
+// fitToMemory reduces the defaults to the size of the memory; 0: unknown. Configured values are not
 // changed. With 512 MiB a server has 64 MiB of cache, 32 MiB of tables, 256 MiB for Go's
 // heap, and the rest for the kernel.
-func (c *Config) fit(memory int64) {
+func (c *Config) fitToMemory(memory int64) {
 	if memory <= 0 {
 		return
 	}

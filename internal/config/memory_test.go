@@ -5,7 +5,7 @@ import (
 	"testing/fstest"
 )
 
-func TestMemoryIsTheCgroupsOrElseTheMachines(t *testing.T) {
+func TestMemoryOf_PrefersCgroupLimit(t *testing.T) {
 	const machine = "MemTotal:       16384 kB\nMemFree:         1024 kB\n"
 	cases := []struct {
 		name  string
@@ -60,15 +60,15 @@ func TestMemoryIsTheCgroupsOrElseTheMachines(t *testing.T) {
 	}
 }
 
-func TestDefaultsFitTheMachine(t *testing.T) {
+func TestDefaults_FitAvailableMemory(t *testing.T) {
 	large := Default()
-	large.fit(8 << 30)
+	large.fitToMemory(8 << 30)
 	if got := Text(large); got != Text(Default()) {
 		t.Errorf("on a machine of 8 GiB the defaults are others:\n%s", got)
 	}
 	const memory = 512 << 20
 	small := Default()
-	small.fit(memory)
+	small.fitToMemory(memory)
 	if err := small.Validate(); err != nil {
 		t.Error(err)
 	}
@@ -80,7 +80,7 @@ func TestDefaultsFitTheMachine(t *testing.T) {
 		t.Errorf("pictures may take %d MiB of 512", got>>20)
 	}
 	tiny := Default()
-	tiny.fit(1 << 20)
+	tiny.fitToMemory(1 << 20)
 	if err := tiny.Validate(); err != nil {
 		t.Errorf("with 1 MiB: %v", err)
 	}

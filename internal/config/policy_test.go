@@ -48,7 +48,7 @@ below ` + "`[tenants.NAME.policy]`" + ` in the configuration. ` + "`kith config 
 	return b.String()
 }
 
-func TestTheTableOfKeysIsWhatFeaturesDeclare(t *testing.T) {
+func TestPolicy_DocumentedKeysMatchDeclarations(t *testing.T) {
 	const file = "../../docs/policy.md"
 	want := policyTable()
 	if *rewrite {
@@ -62,7 +62,7 @@ func TestTheTableOfKeysIsWhatFeaturesDeclare(t *testing.T) {
 
 // What the users of each product have been promised, and what a profile must
 // not lose by an edit of a usual value.
-func TestProfilesHaveTheNumbersOfTheirProducts(t *testing.T) {
+func TestPolicy_ProfilesMatchTheirProducts(t *testing.T) {
 	for _, c := range []struct {
 		key                            string
 		kaliu, baba, easemob, chatters any
@@ -92,7 +92,7 @@ func TestProfilesHaveTheNumbersOfTheirProducts(t *testing.T) {
 	}
 }
 
-func TestPoliciesThatCannotWorkAreRefused(t *testing.T) {
+func TestPolicy_RejectsUnworkableValues(t *testing.T) {
 	for _, c := range []struct {
 		profile string
 		change  map[string]any

@@ -15,7 +15,7 @@ const assistantPrefix = "assistant_"
 func (c Config) Parties(tenant string) (all []processors.Party) {
 	t := c.Tenants[tenant]
 	named := func(id string, use *processors.Use, address string, usual processors.Label) {
-		all = append(all, processors.Party{ID: id, Use: use, Address: address, Label: t.Processors[id].Over(usual)})
+		all = append(all, processors.Party{ID: id, Use: use, Address: address, Label: t.Processors[id].WithDefaults(usual)})
 	}
 	add := func(id string, use *processors.Use, address string) {
 		if address != "" {

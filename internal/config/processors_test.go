@@ -37,7 +37,7 @@ func eachText(of reflect.Type, key string, build func(reflect.Value) Config, f f
 	}
 }
 
-func TestEverySettingThatNamesAnotherServerIsInTheRegister(t *testing.T) {
+func TestProcessors_CoverEveryExternalServerSetting(t *testing.T) {
 	found := 0
 	eachText(reflect.TypeFor[Config](), "", func(v reflect.Value) Config { return v.Interface().(Config) }, func(key string, c Config) {
 		if !leadsOutside.MatchString(key[strings.LastIndexByte(key, '.')+1:]) || nobodyElse.MatchString(key) {
@@ -55,7 +55,7 @@ func TestEverySettingThatNamesAnotherServerIsInTheRegister(t *testing.T) {
 	}
 }
 
-func TestWrongSettingsOfProcessorsAreNamed(t *testing.T) {
+func TestProcessors_ReportsInvalidSettings(t *testing.T) {
 	for setting, want := range map[string]string{
 		"translator.kind=deepl":                    "translator.kind is",
 		"translator.languages=Klingon":             "translator.languages has",

@@ -26,7 +26,7 @@ func policyTemplate() string {
 	policy := Default().Tenants[demoTenant].Policy
 	for _, k := range policySettings() {
 		b.WriteByte('\n')
-		for _, line := range Wrapped(k.Name+" "+k.About, commentWidth) {
+		for _, line := range WrapText(k.Name+" "+k.About, commentWidth) {
 			b.WriteString("# " + line + "\n")
 		}
 		fmt.Fprintf(&b, "#%s = %s\n", k.Name, setting{name: k.Name, value: reflect.ValueOf(k.Value(&policy))}.toml())
@@ -37,8 +37,8 @@ func policyTemplate() string {
 // commentWidth is the longest line of a comment, in characters, for terminals with 80.
 const commentWidth = 78
 
-// Wrapped breaks a text between words into lines of at most width characters.
-func Wrapped(text string, width int) (lines []string) {
+// WrapText breaks a text between words into lines of at most width characters.
+func WrapText(text string, width int) (lines []string) {
 	line := ""
 	for _, word := range strings.Fields(text) {
 		if line != "" && utf8.RuneCountInString(line+" "+word) > width {

@@ -145,7 +145,7 @@ func typeOfSection(of reflect.Type, key string) reflect.Type {
 	panic("no section " + key)
 }
 
-func TestTheFileToBeginWithIsWhatTheCodeSays(t *testing.T) {
+func TestTemplate_MatchesCode(t *testing.T) {
 	want := template(t)
 	if *rewrite {
 		must(t, os.WriteFile("template.toml", []byte(want), 0o644))
@@ -161,7 +161,7 @@ func uncomment(text string) string {
 	return regexp.MustCompile(`(?m)^#([a-z])`).ReplaceAllString(text, "$1")
 }
 
-func TestTheFileToBeginWithIsGoodAndHasEveryDefault(t *testing.T) {
+func TestTemplate_IsValidAndHasAllDefaults(t *testing.T) {
 	for name, text := range map[string]string{"as it is": Template(), "with every setting": uncomment(Template())} {
 		c, err := Load(Flags{File: write(t, text)}, nil)
 		if err != nil {
@@ -200,7 +200,7 @@ func normal(c Config) Config {
 	return c
 }
 
-func TestWhatIsShownCanBeRead(t *testing.T) {
+func TestText_RoundTrips(t *testing.T) {
 	path := write(t, full)
 	c, err := Load(Flags{File: path}, nil)
 	must(t, err)
@@ -211,7 +211,7 @@ func TestWhatIsShownCanBeRead(t *testing.T) {
 	}
 }
 
-func TestSecretsAreNotShown(t *testing.T) {
+func TestText_HidesSecrets(t *testing.T) {
 	for _, c := range []struct{ name, value, want string }{
 		{"webhook_secret", "hunter2", redacted},
 		{"password", "hunter2", redacted},
@@ -227,7 +227,7 @@ func TestSecretsAreNotShown(t *testing.T) {
 	}
 }
 
-func TestDurationsAreShownAsTheyAreWritten(t *testing.T) {
+func TestDurationText(t *testing.T) {
 	for _, d := range []time.Duration{0, -1, time.Millisecond, 1500 * time.Millisecond, time.Second, 90 * time.Second, time.Hour, 36 * time.Hour, 720 * time.Hour, time.Second + 1} {
 		if got, ok := ParseDuration(DurationText(d)); !ok || got != d {
 			t.Errorf("%v is written %q, which is %v (%v)", d, DurationText(d), got, ok)

@@ -98,7 +98,7 @@ func (c Config) assistantsOf(tenant string) (items []*pb.AssistantItem) {
 	return items
 }
 
-// Translating returns the translator and the transcriber of a tenant.
-func (c Config) Translating(tenant string) translate.Tenant {
+// TranslationConfig returns the translator and the transcriber of a tenant.
+func (c Config) TranslationConfig(tenant string) translate.Tenant {
 	return translate.Tenant{Name: tenant, Translator: c.Tenants[tenant].Translator, Transcriber: c.Tenants[tenant].Transcriber}
 }

@@ -100,11 +100,11 @@ func (c Config) Validate() error {
 }
 
 func (c Config) checkListen(k *checker) {
-	doors := []struct{ key, address string }{
+	listeners := []struct{ key, address string }{
 		{"listen.ws", c.Listen.WS}, {"listen.tcp", c.Listen.TCP}, {"listen.http", c.Listen.ForHTTP()}, {"listen.internal", c.Listen.Internal},
 	}
 	taken := map[string]string{}
-	for _, d := range doors {
+	for _, d := range listeners {
 		if d.key == "listen.tcp" && d.address == "" {
 			continue // It is optional.
 		}
@@ -128,7 +128,7 @@ func (c Config) checkListen(k *checker) {
 // could read tokens.
 func (c Config) checkTLS(k *checker) {
 	k.lines("", c.TLS.Validate())
-	public, proxied := c.PublicDoor(), len(c.TrustedProxies) > 0
+	public, proxied := c.PublicListener(), len(c.TrustedProxies) > 0
 	if public != "" && !c.TLS.Set() && !proxied && !c.Listen.Insecure {
 		k.refuse("other machines can reach %s, and without TLS anybody on the network path can read tokens: set tls.domains (or tls.cert and tls.key), "+
 			"or add the proxy that handles TLS to trusted_proxies, or allow it with listen.insecure = true", public)

@@ -35,7 +35,7 @@ func loadTextIn(t *testing.T, environ []string, text string, set ...string) (Con
 	return Load(Flags{File: path, Set: set}, environ)
 }
 
-func TestAWebhookIsConfiguredForItsTenant(t *testing.T) {
+func TestWebhook_IsConfiguredPerTenant(t *testing.T) {
 	c, err := loadText(t, webhookFile)
 	must(t, err)
 	want := outbound.Webhook{URL: "https://hooks.example.com/kith?key=canary", Secret: canarySecret}
@@ -44,7 +44,7 @@ func TestAWebhookIsConfiguredForItsTenant(t *testing.T) {
 	}
 }
 
-func TestAWrongWebhookIsRefusedAndNotRepeated(t *testing.T) {
+func TestWebhook_InvalidValueIsRejectedWithoutEcho(t *testing.T) {
 	cases := []struct{ set, want string }{
 		{"url=http://hooks.example.com/canary", "tenants.acme.webhook.url is http"},
 		{"url=https://127.0.0.1/canary", "tenants.acme.webhook.url leads to 127.0.0.1, which is not a public address"},

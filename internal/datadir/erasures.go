@@ -48,16 +48,16 @@ func (e Erasure) compare(o Erasure) int {
 		cmp.Compare(e.ClaimedAt, o.ClaimedAt), cmp.Compare(e.Store, o.Store))
 }
 
-// Of reports whether the line is about somebody in a store.
-func (e Erasure) Of(store string) bool { return e.Store == "" || e.Store == store }
+// AppliesTo reports whether the line is about somebody in a store.
+func (e Erasure) AppliesTo(store string) bool { return e.Store == "" || e.Store == store }
 
-// Repeats reports whether the line is only the result of applying an earlier one.
-func (e Erasure) Repeats(earlier Erasure) bool {
-	return e.User == earlier.User && e.Tenant == earlier.Tenant && earlier.Of(e.Store) && (e.ClaimedAt == 0 || e.ClaimedAt == earlier.ClaimedAt)
+// IsReapplied reports whether the line is only the result of applying an earlier one.
+func (e Erasure) IsReapplied(earlier Erasure) bool {
+	return e.User == earlier.User && e.Tenant == earlier.Tenant && earlier.AppliesTo(e.Store) && (e.ClaimedAt == 0 || e.ClaimedAt == earlier.ClaimedAt)
 }
 
-// ListsIn returns where a folder may have lists: its own, and that of the default folder for backups.
-func ListsIn(dir string) []string {
+// ErasureListsIn returns where a folder may have lists: its own, and that of the default folder for backups.
+func ErasureListsIn(dir string) []string {
 	return []string{filepath.Join(dir, ErasedFile), filepath.Join(dir, Backups, ErasedFile)}
 }
 
@@ -72,7 +72,7 @@ func RestoreErased(from, to string, more ...string) (found bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	people, err := ReadErased(slices.Concat(more, ListsIn(to), ListsIn(resolved), ListsIn(filepath.Dir(named)), ListsIn(filepath.Dir(resolved)))...)
+	people, err := ReadErased(slices.Concat(more, ErasureListsIn(to), ErasureListsIn(resolved), ErasureListsIn(filepath.Dir(named)), ErasureListsIn(filepath.Dir(resolved)))...)
 	if err != nil || people == nil {
 		return false, err
 	}
@@ -101,11 +101,11 @@ func ReadErased(paths ...string) (people []Erasure, err error) {
 		}
 		people = append(more, people...)
 	}
-	return EachOnce(people), nil
+	return Deduplicate(people), nil
 }
 
-// EachOnce sorts lines, and drops those that are there twice.
-func EachOnce(people []Erasure) []Erasure {
+// Deduplicate sorts lines, and drops those that are there twice.
+func Deduplicate(people []Erasure) []Erasure {
 	slices.SortFunc(people, Erasure.compare)
 	return slices.Compact(people)
 }

@@ -33,9 +33,9 @@ const (
 // residents are disconnected, and only this check continues.
 func (t *Town) watch(ctx context.Context) error {
 	defer t.after(watchEvery, t.watch)
-	watch, visitors := t.square.With[0], t.visitors()
+	watch, visitors := t.mainGroup.With[0], t.visitors()
 	there := &pb.GetPeopleResponse{}
-	if err := t.ask(ctx, t.people[watch], "People.Get", &pb.GetPeopleRequest{UserIds: visitors, ConversationId: t.square.id}, there); err != nil {
+	if err := t.callHTTP(ctx, t.people[watch], "People.Get", &pb.GetPeopleRequest{UserIds: visitors, ConversationId: t.mainGroup.id}, there); err != nil {
 		return err
 	}
 	for _, p := range there.People {
@@ -48,7 +48,7 @@ func (t *Town) watch(ctx context.Context) error {
 		t.sleep()
 	case !quiet && !t.awake:
 		t.awake, t.active = true, time.Now()
-		for _, do := range []func(context.Context) error{t.tell, t.mingle, t.follow, t.stroll, t.outing} {
+		for _, do := range []func(context.Context) error{t.startScene, t.rotateOnline, t.follow, t.moveResident, t.stageEncounter} {
 			t.after(0, do)
 		}
 	}
@@ -68,17 +68,17 @@ func (t *Town) visitors() []string {
 // sleep cancels all planned actions and disconnects everybody.
 func (t *Town) sleep() {
 	t.awake = false
-	t.agenda.entries = nil // The caller adds itself again.
+	t.schedule.entries = nil // The caller adds itself again.
 	for _, c := range t.chats {
-		c.errand = nil
+		c.reply = nil
 	}
 	t.close()
 }
 
-// mingle connects and disconnects residents. Those who are disconnected check over HTTP
+// rotateOnline connects and disconnects residents. Those who are disconnected check over HTTP
 // whether a visitor has written to them, like a phone.
-func (t *Town) mingle(ctx context.Context) error {
-	defer t.after(mingleEvery, t.mingle)
+func (t *Town) rotateOnline(ctx context.Context) error {
+	defer t.after(mingleEvery, t.rotateOnline)
 	for _, p := range t.Script.People {
 		r := t.people[p.ID]
 		connected, until := r.state()
@@ -92,7 +92,7 @@ func (t *Town) mingle(ctx context.Context) error {
 				return err
 			}
 		default:
-			if err := t.glance(ctx, r); err != nil {
+			if err := t.pollDialogs(ctx, r); err != nil {
 				return err
 			}
 		}
@@ -103,22 +103,22 @@ func (t *Town) mingle(ctx context.Context) error {
 // glanced is the number of conversations that such a check reads.
 const glanced = 3
 
-// glance looks for messages of visitors in the latest conversations of somebody who is away.
-func (t *Town) glance(ctx context.Context, p *resident) error {
+// pollDialogs looks for messages of visitors in the latest conversations of somebody who is away.
+func (t *Town) pollDialogs(ctx context.Context, p *resident) error {
 	list := &pb.ListDialogsResponse{}
-	if err := t.ask(ctx, p, "Dialogs.List", &pb.ListDialogsRequest{Limit: glanced}, list); err != nil {
+	if err := t.callHTTP(ctx, p, "Dialogs.List", &pb.ListDialogsRequest{Limit: glanced}, list); err != nil {
 		return err
 	}
 	for _, d := range list.Dialogs {
 		if last := d.State.GetLast(); last != nil && d.State.Unread > 0 && t.isVisitor(last.By) {
-			t.hear(heard{p, d.ConversationId, last})
+			t.handleMessage(visitorMessage{p, d.ConversationId, last})
 		}
 	}
 	return nil
 }
 
-// tell begins a random scene, in a conversation to which no visitor is writing.
-func (t *Town) tell(ctx context.Context) error {
+// startScene begins a random scene, in a conversation to which no visitor is writing.
+func (t *Town) startScene(ctx context.Context) error {
 	var scenes []*chat // A conversation is listed once for each of its remaining scenes.
 	for _, c := range t.chats {
 		if c.Chat == nil || c.id == 0 || t.since(c.visited) < leaveAlone {
@@ -134,32 +134,32 @@ func (t *Town) tell(ctx context.Context) error {
 		}
 	}
 	if len(scenes) == 0 {
-		t.after(time.Minute, t.tell)
+		t.after(time.Minute, t.startScene)
 		return nil
 	}
-	return t.begin(ctx, scenes[t.rng.IntN(len(scenes))])
+	return t.startTyping(ctx, scenes[t.rng.IntN(len(scenes))])
 }
 
-// begin shows that the author of the next line is typing.
-func (t *Town) begin(ctx context.Context, c *chat) error {
+// startTyping shows that the author of the next line is typing.
+func (t *Town) startTyping(ctx context.Context, c *chat) error {
 	l := &c.Lines[c.next]
-	t.after(typingTime(l.Text), func(ctx context.Context) error { return t.goOn(ctx, c) })
+	t.after(typingTime(l.Text), func(ctx context.Context) error { return t.continueScene(ctx, c) })
 	return t.call(ctx, l.By, "Typing.Type", &pb.TypeRequest{ConversationId: c.id}, &pb.TypeResponse{})
 }
 
-// goOn sends the line, and begins the next line of the scene or the next scene. If the
+// continueScene sends the line, and begins the next line of the scene or the next scene. If the
 // visitors do nothing, the pauses become longer: after an hour they take eleven minutes. So a
 // visitor who leaves a page open for a long time does not get too many messages.
-func (t *Town) goOn(ctx context.Context, c *chat) error {
-	deeds, err := t.say(ctx, c)
+func (t *Town) continueScene(ctx context.Context, c *chat) error {
+	actions, err := t.sendLine(ctx, c)
 	c.last = time.Now()
-	for _, d := range deeds {
-		t.after(t.between(time.Second, 8*time.Second), func(ctx context.Context) error { return t.call(ctx, d.by, d.method, d.req, d.resp) })
+	for _, d := range actions {
+		t.after(t.randomDuration(time.Second, 8*time.Second), func(ctx context.Context) error { return t.call(ctx, d.by, d.method, d.req, d.resp) })
 	}
 	if c.next < len(c.Lines) && !c.Lines[c.next].Scene {
-		t.after(t.between(time.Second, 4*time.Second), func(ctx context.Context) error { return t.begin(ctx, c) })
+		t.after(t.randomDuration(time.Second, 4*time.Second), func(ctx context.Context) error { return t.startTyping(ctx, c) })
 	} else {
-		t.after(t.between(2*time.Second, 5*time.Second)+max(0, t.since(t.active)-lively)/5, t.tell)
+		t.after(t.randomDuration(2*time.Second, 5*time.Second)+max(0, t.since(t.active)-lively)/5, t.startScene)
 	}
 	return err
 }

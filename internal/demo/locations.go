@@ -30,8 +30,8 @@ func (t *Town) onServer(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * t.Pace / t.Clock)
 }
 
-// agree gives a resident's consent to all that the server asks for, and says their interests.
-func (t *Town) agree(ctx context.Context, p *Person) error {
+// giveConsent gives a resident's consent to all that the server asks for, and says their interests.
+func (t *Town) giveConsent(ctx context.Context, p *Person) error {
 	asked := &pb.ListConsentsResponse{}
 	if err := t.call(ctx, p.ID, "Consents.List", &pb.ListConsentsRequest{}, asked); err != nil || p.Visitor {
 		return err
@@ -57,7 +57,7 @@ func (t *Town) follow(ctx context.Context) error {
 	var far *geo.Point
 	for _, id := range t.visitors() {
 		state := &pb.NearbyStateResponse{}
-		if err := t.ask(ctx, t.people[id], "Nearby.State", &pb.NearbyStateRequest{}, state); err != nil {
+		if err := t.callHTTP(ctx, t.people[id], "Nearby.State", &pb.NearbyStateRequest{}, state); err != nil {
 			return err
 		}
 		area, shown := geo.Parse(state.Area)
@@ -65,7 +65,7 @@ func (t *Town) follow(ctx context.Context) error {
 			continue
 		}
 		middle := area.Centre()
-		if t.middle != nil && geo.DistanceMetres(*t.middle, middle) < 2*townKm*1000 {
+		if t.center != nil && geo.DistanceMetres(*t.center, middle) < 2*townKm*1000 {
 			return nil
 		}
 		far = &middle
@@ -73,15 +73,15 @@ func (t *Town) follow(ctx context.Context) error {
 	if far == nil {
 		return nil
 	}
-	t.middle = far
+	t.center = far
 	errs := []error{t.moveTribes(ctx)}
 	for _, p := range t.residents() {
-		errs = append(errs, t.ask(ctx, p, "Nearby.Show", &pb.ShowNearbyRequest{Cell: t.somewhere(p), Minutes: shownMinutes}, &pb.ShowNearbyResponse{}))
+		errs = append(errs, t.callHTTP(ctx, p, "Nearby.Show", &pb.ShowNearbyRequest{Cell: t.placeRandomly(p), Minutes: shownMinutes}, &pb.ShowNearbyResponse{}))
 	}
 	for _, c := range t.chats {
-		if at := t.spot(); c.Chat != nil && c.Place && c.id != 0 {
+		if at := t.randomPoint(); c.Chat != nil && c.Place && c.id != 0 {
 			req := &pb.PutPlaceRequest{RequestId: rand.Text(), ConversationId: c.id, Latitude: at.Lat, Longitude: at.Lng}
-			errs = append(errs, t.ask(ctx, t.people[c.With[0]], "Places.Put", req, &pb.PutPlaceResponse{}))
+			errs = append(errs, t.callHTTP(ctx, t.people[c.With[0]], "Places.Put", req, &pb.PutPlaceResponse{}))
 		}
 	}
 	return errors.Join(errs...)
@@ -99,48 +99,48 @@ func (t *Town) residents() (all []*resident) {
 	return all
 }
 
-// spot returns a point of the town. Most are near its middle.
-func (t *Town) spot() geo.Point {
+// randomPoint returns a point of the town. Most are near its middle.
+func (t *Town) randomPoint() geo.Point {
 	const kmPerDegree = 111
 	degrees := townKm * math.Pow(t.rng.Float64(), 2) / kmPerDegree
 	north, east := math.Sincos(2 * math.Pi * t.rng.Float64())
-	return geo.Point{Lat: t.middle.Lat + degrees*north, Lng: t.middle.Lng + degrees*east/math.Cos(t.middle.Lat*math.Pi/180)}
+	return geo.Point{Lat: t.center.Lat + degrees*north, Lng: t.center.Lng + degrees*east/math.Cos(t.center.Lat*math.Pi/180)}
 }
 
-// somewhere takes a resident to a spot, and returns the cell that their phone says there.
-func (t *Town) somewhere(p *resident) string {
-	cell, _ := p.Move(geo.Fix{Point: t.spot(), Accuracy: 20, At: t.Now()}) // Residents have no private places.
+// placeRandomly takes a resident to a spot, and returns the cell that their phone says there.
+func (t *Town) placeRandomly(p *resident) string {
+	cell, _ := p.Move(geo.Fix{Point: t.randomPoint(), Accuracy: 20, At: t.Now()}) // Residents have no private places.
 	return cell.String()
 }
 
-// stroll has a resident go elsewhere. If their time is over, they show themselves again.
-func (t *Town) stroll(ctx context.Context) error {
-	defer t.after(t.onServer(strollEvery), t.stroll)
-	if t.middle == nil {
+// moveResident has a resident go elsewhere. If their time is over, they show themselves again.
+func (t *Town) moveResident(ctx context.Context) error {
+	defer t.after(t.onServer(strollEvery), t.moveResident)
+	if t.center == nil {
 		return nil
 	}
 	all, state := t.residents(), &pb.NearbyStateResponse{}
 	p := all[t.rng.IntN(len(all))]
-	if err := t.ask(ctx, p, "Nearby.State", &pb.NearbyStateRequest{}, state); err != nil {
+	if err := t.callHTTP(ctx, p, "Nearby.State", &pb.NearbyStateRequest{}, state); err != nil {
 		return err
 	}
 	if time.UnixMilli(state.Until).Sub(t.Now()) < shownMinutes*time.Minute/2 {
-		return t.ask(ctx, p, "Nearby.Show", &pb.ShowNearbyRequest{Cell: t.somewhere(p), Minutes: shownMinutes}, &pb.ShowNearbyResponse{})
+		return t.callHTTP(ctx, p, "Nearby.Show", &pb.ShowNearbyRequest{Cell: t.placeRandomly(p), Minutes: shownMinutes}, &pb.ShowNearbyResponse{})
 	}
-	return t.ask(ctx, p, "Nearby.Move", &pb.MoveNearbyRequest{Cell: t.somewhere(p)}, &pb.MoveNearbyResponse{})
+	return t.callHTTP(ctx, p, "Nearby.Move", &pb.MoveNearbyRequest{Cell: t.placeRandomly(p)}, &pb.MoveNearbyResponse{})
 }
 
-// outing has the visitors sit at a table with a resident. Only the phones of those who want encounters take part.
+// stageEncounter has the visitors sit at a table with a resident. Only the phones of those who want encounters take part.
 // Residents wave at all whom they have met.
-func (t *Town) outing(ctx context.Context) error {
-	defer t.after(t.onServer(outingEvery), t.outing)
+func (t *Town) stageEncounter(ctx context.Context) error {
+	defer t.after(t.onServer(outingEvery), t.stageEncounter)
 	residents := t.residents()
-	host := residents[t.outings/6%len(residents)] // The same one for six hours, or the visitors would soon have met everybody.
-	t.outings++
+	host := residents[t.encounters/6%len(residents)] // The same one for six hours, or the visitors would soon have met everybody.
+	t.encounters++
 	var table []*resident
 	for _, id := range append(t.visitors(), host.ID) {
 		met := &pb.ListEncountersResponse{}
-		if err := t.ask(ctx, t.people[id], "Encounters.List", &pb.ListEncountersRequest{}, met); err != nil {
+		if err := t.callHTTP(ctx, t.people[id], "Encounters.List", &pb.ListEncountersRequest{}, met); err != nil {
 			return err
 		}
 		if met.On {
@@ -148,15 +148,15 @@ func (t *Town) outing(ctx context.Context) error {
 		}
 		for _, other := range met.People {
 			if r := t.people[other.UserId]; r != nil && !r.Visitor && t.isVisitor(id) && !other.Both {
-				t.report(ctx, t.ask(ctx, r, "Encounters.Wave", &pb.WaveRequest{UserId: id}, &pb.WaveResponse{}))
+				t.report(ctx, t.callHTTP(ctx, r, "Encounters.Wave", &pb.WaveRequest{UserId: id}, &pb.WaveResponse{}))
 			}
 		}
 	}
-	return errors.Join(sit(table, t.Now()), t.reportWords(ctx, table))
+	return errors.Join(exchangeSightings(table, t.Now()), t.reportWords(ctx, table))
 }
 
-// sit lets each phone see each other one, a while ago and now.
-func sit(table []*resident, now time.Time) error {
+// exchangeSightings lets each phone see each other one, a while ago and now.
+func exchangeSightings(table []*resident, now time.Time) error {
 	for _, at := range []time.Time{now.Add(-phone.MinContactTime), now} {
 		for i, a := range table {
 			for _, b := range table[:i] {
@@ -178,7 +178,7 @@ func (t *Town) reportWords(ctx context.Context, table []*resident) error {
 			for _, word := range words {
 				req.Words = append(req.Words, word[:])
 			}
-			errs = append(errs, t.ask(ctx, p, "Encounters.Report", req, &pb.ReportMeetingsResponse{}))
+			errs = append(errs, t.callHTTP(ctx, p, "Encounters.Report", req, &pb.ReportMeetingsResponse{}))
 		}
 	}
 	return errors.Join(errs...)

@@ -13,23 +13,23 @@ import (
 	"kith/actors/pb"
 )
 
-// A deed is a call that a user makes.
-type deed struct {
+// A action is a call that a user makes.
+type action struct {
 	by, method string
 	req, resp  proto.Message
 }
 
-// say sends the next line of a conversation, and returns the calls that follow from it, such
+// sendLine sends the next line of a conversation, and returns the calls that follow from it, such
 // as reactions. The line counts as sent even after an error, so that the town continues.
-func (t *Town) say(ctx context.Context, c *chat) ([]deed, error) {
+func (t *Town) sendLine(ctx context.Context, c *chat) ([]action, error) {
 	i := c.next
 	l := &c.Lines[i]
 	c.next++
 	var err error
 	switch {
-	case len(l.Pictures) > 0:
+	case len(l.Images) > 0:
 		c.seqs[i], err = t.makeAlbum(ctx, c, l)
-	case l.Meeting != nil:
+	case l.Meetup != nil:
 		c.seqs[i], err = t.announce(ctx, c, l)
 	case len(l.Options) > 0:
 		poll := &pb.CreatePollRequest{ConversationId: c.id, RequestId: rand.Text(), Question: l.Text, Multiple: l.severalVotes(), Readers: l.readers()}
@@ -52,33 +52,33 @@ func (t *Town) say(ctx context.Context, c *chat) ([]deed, error) {
 		return nil, err
 	}
 	c.heard = max(c.heard, c.seqs[i]) // Residents do not answer scripted messages of visitors.
-	return c.follow(l, c.seqs[i]), nil
+	return c.actionsOf(l, c.seqs[i]), nil
 }
 
-// follow returns the calls that follow from a line.
-func (c *chat) follow(l *Line, seq uint64) []deed {
-	var deeds []deed
+// actionsOf returns the calls that follow from a line.
+func (c *chat) actionsOf(l *Line, seq uint64) []action {
+	var actions []action
 	if l.Edit != "" {
 		req := &pb.EditRequest{ConversationId: c.id, Seq: seq, Content: pb.TextContent(l.Edit)}
-		deeds = append(deeds, deed{l.By, "Messages.Edit", req, &pb.EditResponse{}})
+		actions = append(actions, action{l.By, "Messages.Edit", req, &pb.EditResponse{}})
 	}
 	if l.Pin {
-		deeds = append(deeds, deed{c.With[0], "Pins.Pin", &pb.PinRequest{ConversationId: c.id, Seq: seq}, &pb.PinResponse{}})
+		actions = append(actions, action{c.With[0], "Pins.Pin", &pb.PinRequest{ConversationId: c.id, Seq: seq}, &pb.PinResponse{}})
 	}
 	for voter, options := range l.votes() {
 		req := &pb.PollVoteRequest{ConversationId: c.id, Seq: seq, Options: options}
-		deeds = append(deeds, deed{voter, "Polls.Vote", req, &pb.PollVoteResponse{}})
+		actions = append(actions, action{voter, "Polls.Vote", req, &pb.PollVoteResponse{}})
 	}
 	for _, r := range l.Reactions {
 		for _, user := range r.By {
 			req := &pb.ReactRequest{ConversationId: c.id, Seq: seq, Emoji: []string{r.Emoji}}
-			deeds = append(deeds, deed{user, "Reactions.React", req, &pb.ReactResponse{}})
+			actions = append(actions, action{user, "Reactions.React", req, &pb.ReactResponse{}})
 		}
 	}
 	if l.Revoke {
-		deeds = append(deeds, deed{l.By, "Messages.Revoke", &pb.RevokeRequest{ConversationId: c.id, Seq: seq}, &pb.RevokeResponse{}})
+		actions = append(actions, action{l.By, "Messages.Revoke", &pb.RevokeRequest{ConversationId: c.id, Seq: seq}, &pb.RevokeResponse{}})
 	}
-	return deeds
+	return actions
 }
 
 // votes returns the votes in a poll: the numbers of the options, by user.
@@ -132,18 +132,18 @@ func (t *Town) contentOf(ctx context.Context, l *Line) *pb.Content {
 	for _, id := range l.Mentions {
 		name := "@" + t.people[id].FirstName
 		before, _, _ := strings.Cut(l.Text, name)
-		text.Entities = append(text.Entities, &pb.TextEntity{Type: "mention", Value: id, Offset: units(before), Length: units(name)})
+		text.Entities = append(text.Entities, &pb.TextEntity{Type: "mention", Value: id, Offset: utf16Len(before), Length: utf16Len(name)})
 	}
 	for _, at := range hashtag.FindAllStringIndex(l.Text, -1) {
-		text.Entities = append(text.Entities, &pb.TextEntity{Type: "hashtag", Offset: units(l.Text[:at[0]]), Length: units(l.Text[at[0]:at[1]])})
+		text.Entities = append(text.Entities, &pb.TextEntity{Type: "hashtag", Offset: utf16Len(l.Text[:at[0]]), Length: utf16Len(l.Text[at[0]:at[1]])})
 	}
 	return content
 }
 
 var hashtag = regexp.MustCompile(`#\pL+`)
 
-// units returns the length of a text in UTF-16 code units, as clients count it.
-func units(text string) uint32 { return uint32(len(utf16.Encode([]rune(text)))) }
+// utf16Len returns the length of a text in UTF-16 code units, as clients count it.
+func utf16Len(text string) uint32 { return uint32(len(utf16.Encode([]rune(text)))) }
 
 // lineOf returns the index of the line that an event contains, or -1.
 func (c *chat) lineOf(e *pb.Event) int {

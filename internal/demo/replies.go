@@ -11,8 +11,8 @@ import (
 	"kith/actors/pb"
 )
 
-// heard is a message of a visitor that one of the residents has received.
-type heard struct {
+// visitorMessage is a message of a visitor that one of the residents has received.
+type visitorMessage struct {
 	by           *resident
 	conversation uint64
 	event        *pb.Event
@@ -31,7 +31,7 @@ func (t *Town) listen(p *resident, channel string, e *pb.Event) {
 		return
 	}
 	select {
-	case t.heard <- heard{p, id, e}:
+	case t.inbox <- visitorMessage{p, id, e}:
 	default:
 	}
 }
@@ -43,18 +43,18 @@ func (t *Town) isVisitor(user string) bool {
 	return user != "" && (p == nil || p.Visitor)
 }
 
-// An errand is an answer in preparation.
-type errand struct {
+// An replyJob is an answer in preparation.
+type replyJob struct {
 	by    *resident
 	seq   uint64
 	about []*topic
 	text  string // the answer
 }
 
-// hear decides who answers a message, and lets some residents read it. Every member receives
+// handleMessage decides who answers a message, and lets some residents read it. Every member receives
 // the message, but it is processed only once. If the visitor sends another message before the
 // answer, only the latest message is answered.
-func (t *Town) hear(h heard) {
+func (t *Town) handleMessage(h visitorMessage) {
 	c := t.chatOf(h.conversation)
 	sent := messageOf(h.event)
 	if h.event.Seq <= c.heard || sent == nil {
@@ -70,14 +70,14 @@ func (t *Town) hear(h heard) {
 	if who == nil {
 		return
 	}
-	e := &errand{by: who, seq: h.event.Seq, about: t.topicsOf(sent.Content)}
-	if c.errand != nil && len(e.about) == 1 {
-		e.about = c.errand.about
+	e := &replyJob{by: who, seq: h.event.Seq, about: t.topicsOf(sent.Content)}
+	if c.reply != nil && len(e.about) == 1 {
+		e.about = c.reply.about
 	}
-	c.errand = e
-	t.after(t.between(time.Second, 3*time.Second), func(ctx context.Context) error { return t.read(ctx, c, e) })
+	c.reply = e
+	t.after(t.randomDuration(time.Second, 3*time.Second), func(ctx context.Context) error { return t.read(ctx, c, e) })
 	for _, other := range t.bystanders(c, who) {
-		t.after(t.between(2*time.Second, 9*time.Second), func(ctx context.Context) error { return t.notice(ctx, c, other, e) })
+		t.after(t.randomDuration(2*time.Second, 9*time.Second), func(ctx context.Context) error { return t.readAndReact(ctx, c, other, e) })
 	}
 }
 
@@ -112,7 +112,7 @@ func (t *Town) topicsOf(content *pb.Content) []*topic {
 // addressed returns the resident who answers a message, or nil. That is the person whom it
 // mentions, names or replies to. In a group it is otherwise somebody who has answers about its
 // topic, or anybody. When visitors talk to each other, nobody interrupts them.
-func (t *Town) addressed(c *chat, h heard, sent *pb.MessageSent) *resident {
+func (t *Town) addressed(c *chat, h visitorMessage, sent *pb.MessageSent) *resident {
 	if c.Chat == nil || c.Kind == "direct" {
 		return h.by
 	}
@@ -122,9 +122,9 @@ func (t *Town) addressed(c *chat, h heard, sent *pb.MessageSent) *resident {
 			return p.unlessVisitor()
 		}
 	}
-	members := t.townsfolk(c)
+	members := t.residentMembers(c)
 	for _, p := range members {
-		if strings.Contains(plain(text.GetText()), plain(p.FirstName)) {
+		if strings.Contains(normalize(text.GetText()), normalize(p.FirstName)) {
 			return p
 		}
 	}
@@ -151,8 +151,8 @@ func (p *resident) unlessVisitor() *resident {
 	return p
 }
 
-// townsfolk returns the members of a conversation who are not visitors, in random order.
-func (t *Town) townsfolk(c *chat) []*resident {
+// residentMembers returns the members of a conversation who are not visitors, in random order.
+func (t *Town) residentMembers(c *chat) []*resident {
 	var members []*resident
 	for _, id := range c.With {
 		if !t.people[id].Visitor {
@@ -171,15 +171,15 @@ func (t *Town) bystanders(c *chat, but *resident) []*resident {
 	if c.Chat == nil || c.Kind == "direct" {
 		return nil
 	}
-	others := slices.DeleteFunc(t.townsfolk(c), func(p *resident) bool {
+	others := slices.DeleteFunc(t.residentMembers(c), func(p *resident) bool {
 		connected, _ := p.state()
 		return p == but || !connected
 	})
 	return others[:min(len(others), maxBystanders)]
 }
 
-// notice marks a message as read by a resident, who sometimes also reacts to it.
-func (t *Town) notice(ctx context.Context, c *chat, p *resident, e *errand) error {
+// readAndReact marks a message as read by a resident, who sometimes also reacts to it.
+func (t *Town) readAndReact(ctx context.Context, c *chat, p *resident, e *replyJob) error {
 	read := &pb.MarkReadRequest{ConversationId: c.id, Seq: e.seq}
 	if err := t.call(ctx, p.ID, "Receipts.MarkRead", read, &pb.MarkReadResponse{}); err != nil || t.rng.IntN(2) == 0 {
 		return err
@@ -194,13 +194,13 @@ func isPoll(sent *pb.MessageSent) bool {
 }
 
 // poll makes all residents of a conversation vote in a visitor's poll, one after the other.
-func (t *Town) poll(c *chat, h heard) {
+func (t *Town) poll(c *chat, h visitorMessage) {
 	voters := []*resident{h.by}
 	if c.Chat != nil {
-		voters = t.townsfolk(c)
+		voters = t.residentMembers(c)
 	}
 	for _, p := range voters {
-		t.after(t.between(2*time.Second, 30*time.Second), func(ctx context.Context) error { return t.vote(ctx, c, p, h.event.Seq) })
+		t.after(t.randomDuration(2*time.Second, 30*time.Second), func(ctx context.Context) error { return t.vote(ctx, c, p, h.event.Seq) })
 	}
 }
 
@@ -217,11 +217,11 @@ func (t *Town) vote(ctx context.Context, c *chat, p *resident, seq uint64) error
 }
 
 // read marks a message as read by the resident who answers it, and shows that they are typing.
-func (t *Town) read(ctx context.Context, c *chat, e *errand) error {
-	if c.errand != e {
+func (t *Town) read(ctx context.Context, c *chat, e *replyJob) error {
+	if c.reply != e {
 		return nil // The visitor has sent another message.
 	}
-	if err := t.notice(ctx, c, e.by, e); err != nil {
+	if err := t.readAndReact(ctx, c, e.by, e); err != nil {
 		return err
 	}
 	e.text = t.pick(t.Script.answersOf(e.by.Person, e.about))
@@ -240,11 +240,11 @@ func (t *Town) pick(lines []string) string {
 
 // answer sends the answer. In a group it is a reply, because others may have sent messages in
 // the meantime.
-func (t *Town) answer(ctx context.Context, c *chat, e *errand) error {
-	if c.errand != e {
+func (t *Town) answer(ctx context.Context, c *chat, e *replyJob) error {
+	if c.reply != e {
 		return nil
 	}
-	c.errand = nil
+	c.reply = nil
 	req := &pb.SendRequest{ConversationId: c.id, RequestId: rand.Text(), Content: pb.TextContent(e.text)}
 	if c.Chat != nil && c.Kind != "direct" {
 		req.Reply = &pb.Reply{Seq: e.seq}

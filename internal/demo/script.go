@@ -19,12 +19,12 @@ type Script struct {
 
 // A Person is a user with a profile.
 type Person struct {
-	ID                                 string
-	FirstName, LastName                string
-	Username, About, Picture, Language string
-	Likes                              []string // their interests
-	Visitor                            bool     // a real person: the town does not send messages for them
-	answers                            answers
+	ID                               string
+	FirstName, LastName              string
+	Username, About, Image, Language string
+	Likes                            []string // their interests
+	Visitor                          bool     // a real person: the town does not send messages for them
+	answers                          answers
 }
 
 // answers are a person's possible answers, by topic.
@@ -75,14 +75,14 @@ type Line struct {
 	Photo     string // the address of a picture, or painted; Text is the caption
 	Options   []Option
 	Reactions []Reaction
-	Comments  []Line   // on a post
-	Public    bool     // a post is for everybody
-	Pictures  []Line   // make a post an album, with Text as its title; each has a scene as its Photo
-	Meeting   *Meeting // makes a post a gathering, with Text as its title
+	Comments  []Line  // on a post
+	Public    bool    // a post is for everybody
+	Images    []Line  // make a post an album, with Text as its title; each has a scene as its Photo
+	Meetup    *Meetup // makes a post a gathering, with Text as its title
 }
 
-// A Meeting is a gathering that is to come.
-type Meeting struct {
+// A Meetup is a gathering that is to come.
+type Meetup struct {
 	Day            time.Weekday
 	Begins, Lasts  time.Duration // Begins is from midnight
 	Weeks, Seats   uint32        // 0: once, and no limit

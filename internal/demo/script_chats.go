@@ -91,7 +91,7 @@ func (s *Script) open(c *Chat, b block) (err error) {
 		return b.errorf("%q is not a kind of conversation; it must be group, channel, tribe or direct", c.Kind)
 	}
 	for _, l := range b.body {
-		if err := s.arrange(c, l); err != nil {
+		if err := s.readChatOption(c, l); err != nil {
 			return err
 		}
 	}
@@ -101,8 +101,8 @@ func (s *Script) open(c *Chat, b block) (err error) {
 	return nil
 }
 
-// arrange reads a line of the description.
-func (s *Script) arrange(c *Chat, l line) error {
+// readChatOption reads a line of the description.
+func (s *Script) readChatOption(c *Chat, l line) error {
 	key, value, err := l.cut()
 	if err != nil {
 		return err
@@ -188,7 +188,7 @@ func (s *Script) readLine(c *Chat, b block) (Line, error) {
 		return l, b.errorf("%s has already said this", by)
 	}
 	for _, more := range b.body {
-		actors, err := s.follow(c, &l, more)
+		actors, err := s.readAction(c, &l, more)
 		if err != nil {
 			return l, err
 		}
@@ -201,9 +201,9 @@ func (s *Script) readLine(c *Chat, b block) (Line, error) {
 	return l, nil
 }
 
-// follow reads a line below a message, such as a reaction, and returns the users who perform
+// readAction reads a line below a message, such as a reaction, and returns the users who perform
 // it.
-func (s *Script) follow(c *Chat, to *Line, l line) (actors []string, err error) {
+func (s *Script) readAction(c *Chat, to *Line, l line) (actors []string, err error) {
 	key, value, err := l.cut()
 	if err != nil {
 		return nil, err
@@ -235,7 +235,7 @@ func (s *Script) follow(c *Chat, to *Line, l line) (actors []string, err error) 
 	default:
 		switch word := strings.ContainsFunc(key, unicode.IsLetter); {
 		case word && c.Kind == "tribe":
-			return s.followPost(to, l, key, value)
+			return s.readPostAction(to, l, key, value)
 		case word:
 			return nil, l.errorf("a message has no %q, and it is not an emoji", key)
 		}
@@ -259,15 +259,15 @@ func (s *Script) mention(text string) (string, []string) {
 
 // check checks rules that involve several files.
 func (s *Script) check() error {
-	if s.square() == nil {
+	if s.mainGroup() == nil {
 		return errors.New("chats: one group must have everybody in it, and its first member must not be a visitor: people invite each other from this group")
 	}
 	return nil
 }
 
-// square returns the group of which everybody is a member. The person who creates it checks
+// mainGroup returns the group of which everybody is a member. The person who creates it checks
 // for visitors.
-func (s *Script) square() *Chat {
+func (s *Script) mainGroup() *Chat {
 	for _, c := range s.Chats {
 		if c.Kind == "group" && len(c.With) == len(s.People) && !s.person(c.With[0]).Visitor {
 			return c

@@ -126,7 +126,7 @@ func (s *Script) readPeople(files fs.FS) error {
 		p := &Person{ID: id, answers: answers{}}
 		p.FirstName, p.LastName, _ = strings.Cut(strings.TrimSpace(name), " ")
 		for _, l := range b.body {
-			if err := s.describe(p, l); err != nil {
+			if err := s.readPersonField(p, l); err != nil {
 				return err
 			}
 		}
@@ -138,8 +138,8 @@ func (s *Script) readPeople(files fs.FS) error {
 	return nil
 }
 
-// describe reads a line about a person.
-func (s *Script) describe(p *Person, l line) error {
+// readPersonField reads a line about a person.
+func (s *Script) readPersonField(p *Person, l line) error {
 	key, value, err := l.cut()
 	if err != nil {
 		return err
@@ -150,7 +150,7 @@ func (s *Script) describe(p *Person, l line) error {
 	case "about":
 		p.About = value
 	case "picture":
-		p.Picture = value
+		p.Image = value
 	case "likes":
 		p.Likes = strings.Split(value, ",")
 	case "visitor":

@@ -27,27 +27,27 @@ type chat struct {
 	heard   uint64    // seq of the last message of a visitor that was processed
 	visitor string    // the visitor who sent the last message
 	visited time.Time // when
-	errand  *errand   // the answer in preparation, or nil
+	reply   *replyJob // the answer in preparation, or nil
 }
 
 // build creates everything that does not exist yet. It looks only at what the server has
 // stored, so it also completes a town that was interrupted.
 func (t *Town) build(ctx context.Context) error {
-	if err := together(t.Script.People, func(p *Person) error { return errors.Join(t.introduce(ctx, p), t.agree(ctx, p)) }); err != nil {
+	if err := forEachParallel(t.Script.People, func(p *Person) error { return errors.Join(t.createProfile(ctx, p), t.giveConsent(ctx, p)) }); err != nil {
 		return err
 	}
 	for _, c := range t.Script.Chats {
 		t.chats = append(t.chats, &chat{Chat: c, seqs: make([]uint64, len(c.Lines))})
 	}
-	t.square = t.chats[slices.Index(t.Script.Chats, t.Script.square())]
-	if err := t.found(ctx, t.square); err != nil {
+	t.mainGroup = t.chats[slices.Index(t.Script.Chats, t.Script.mainGroup())]
+	if err := t.createChat(ctx, t.mainGroup); err != nil {
 		return err
 	}
-	err := together(t.chats, func(c *chat) error {
-		if err := t.found(ctx, c); err != nil || c.id == 0 {
+	err := forEachParallel(t.chats, func(c *chat) error {
+		if err := t.createChat(ctx, c); err != nil || c.id == 0 {
 			return err
 		}
-		return t.recount(ctx, c, c.Later-1)
+		return t.sendBacklog(ctx, c, c.Later-1)
 	})
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func (t *Town) build(ctx context.Context) error {
 	for _, c := range t.Script.Tribes {
 		t.tribes = append(t.tribes, &chat{Chat: c, seqs: make([]uint64, len(c.Lines))})
 	}
-	if err := together(t.tribes, func(c *chat) error { return t.foundTribe(ctx, c) }); err != nil {
+	if err := forEachParallel(t.tribes, func(c *chat) error { return t.createTribe(ctx, c) }); err != nil {
 		return err
 	}
 	// The list of chats begins with the latest message, so the first chat is built last.
@@ -63,10 +63,10 @@ func (t *Town) build(ctx context.Context) error {
 		if c.next >= c.Later || c.id == 0 {
 			continue
 		}
-		if err := t.recount(ctx, c, c.Later); err != nil {
+		if err := t.sendBacklog(ctx, c, c.Later); err != nil {
 			return err
 		}
-		if err := t.settle(ctx, c); err != nil {
+		if err := t.setUpDialogs(ctx, c); err != nil {
 			return err
 		}
 	}
@@ -81,8 +81,8 @@ func (t *Town) build(ctx context.Context) error {
 // maxRequestID is the length of the longest request id that the server accepts.
 const maxRequestID = 64
 
-// introduce creates a person's profile, unless they have one.
-func (t *Town) introduce(ctx context.Context, p *Person) error {
+// createProfile creates a person's profile, unless they have one.
+func (t *Town) createProfile(ctx context.Context, p *Person) error {
 	known := &pb.GetPeopleResponse{}
 	if err := t.call(ctx, p.ID, "People.Get", &pb.GetPeopleRequest{UserIds: []string{p.ID}}, known); err != nil {
 		return err
@@ -90,16 +90,16 @@ func (t *Town) introduce(ctx context.Context, p *Person) error {
 	if len(known.People) == 1 && known.People[0].FirstName != "" {
 		return nil
 	}
-	profile := &pb.ChangeProfileRequest{FirstName: &p.FirstName, LastName: &p.LastName, Bio: &p.About, Avatar: &p.Picture}
+	profile := &pb.ChangeProfileRequest{FirstName: &p.FirstName, LastName: &p.LastName, Bio: &p.About, Avatar: &p.Image}
 	if err := t.call(ctx, p.ID, "Profiles.Change", profile, &pb.ChangeProfileResponse{}); err != nil {
 		return err
 	}
 	return t.call(ctx, p.ID, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: p.Username}, &pb.ClaimNameResponse{})
 }
 
-// found creates a conversation, or finds the existing one with its messages. It adds the
+// createChat creates a conversation, or finds the existing one with its messages. It adds the
 // members at once. If its founder has left it, its id stays 0.
-func (t *Town) found(ctx context.Context, c *chat) error {
+func (t *Town) createChat(ctx context.Context, c *chat) error {
 	if c.id != 0 {
 		return nil // The square is created before all others.
 	}
@@ -120,7 +120,7 @@ func (t *Town) found(ctx context.Context, c *chat) error {
 	default:
 		made := &pb.CreateGroupResponse{}
 		req := &pb.CreateGroupRequest{RequestId: request, Name: c.Name, Announcement: c.About, HistoryHidden: c.Place}
-		if c == t.square || c.Place {
+		if c == t.mainGroup || c.Place {
 			req.JoinRule = pb.JoinRule_OPEN
 		}
 		err = t.call(ctx, founder, "Groups.Create", req, made)
@@ -133,10 +133,10 @@ func (t *Town) found(ctx context.Context, c *chat) error {
 	if err != nil || c.id == 0 {
 		return err
 	}
-	if err := t.remember(ctx, c); err != nil || !c.fresh || c.Kind == "direct" {
+	if err := t.findProgress(ctx, c); err != nil || !c.fresh || c.Kind == "direct" {
 		return err
 	}
-	return t.gather(ctx, c)
+	return t.addMembers(ctx, c)
 }
 
 // find returns a user's conversation with this name, or 0.
@@ -155,10 +155,10 @@ func (t *Town) find(ctx context.Context, user, name string) (uint64, error) {
 	return 0, nil
 }
 
-// gather adds the members. They may invite each other, because all of them are in the square.
-func (t *Town) gather(ctx context.Context, c *chat) error {
-	if c != t.square && c.Kind == "group" {
-		req := &pb.InviteRequest{ConversationId: c.id, UserIds: c.With[1:], Via: t.square.id}
+// addMembers adds the members. They may invite each other, because all of them are in the square.
+func (t *Town) addMembers(ctx context.Context, c *chat) error {
+	if c != t.mainGroup && c.Kind == "group" {
+		req := &pb.InviteRequest{ConversationId: c.id, UserIds: c.With[1:], Via: t.mainGroup.id}
 		return t.call(ctx, c.With[0], "Groups.Invite", req, &pb.InviteResponse{})
 	}
 	for _, user := range c.With[1:] {
@@ -169,9 +169,9 @@ func (t *Town) gather(ctx context.Context, c *chat) error {
 	return nil
 }
 
-// remember reads the latest messages of a conversation, to find the last line of the script
+// findProgress reads the latest messages of a conversation, to find the last line of the script
 // that was sent.
-func (t *Town) remember(ctx context.Context, c *chat) error {
+func (t *Town) findProgress(ctx context.Context, c *chat) error {
 	req := &pb.HistoryRequest{ConversationId: c.id}
 	for {
 		page := &pb.HistoryResponse{}
@@ -194,15 +194,15 @@ func (t *Town) remember(ctx context.Context, c *chat) error {
 	}
 }
 
-// recount sends all lines before the given one at once, with everything that follows from
+// sendBacklog sends all lines before the given one at once, with everything that follows from
 // them.
-func (t *Town) recount(ctx context.Context, c *chat, before int) error {
+func (t *Town) sendBacklog(ctx context.Context, c *chat, before int) error {
 	for c.next < before {
-		deeds, err := t.say(ctx, c)
+		actions, err := t.sendLine(ctx, c)
 		if err != nil {
 			return err
 		}
-		for _, d := range deeds {
+		for _, d := range actions {
 			if err := t.call(ctx, d.by, d.method, d.req, d.resp); err != nil {
 				return err
 			}
@@ -214,38 +214,38 @@ func (t *Town) recount(ctx context.Context, c *chat, before int) error {
 // forAYear is how long visitors have muted a conversation.
 const forAYear = 365 * 24 * time.Hour
 
-// settle marks messages as read, and sets the visitors' dialogs as the script says.
-func (t *Town) settle(ctx context.Context, c *chat) error {
-	var deeds []deed
+// setUpDialogs marks messages as read, and sets the visitors' dialogs as the script says.
+func (t *Town) setUpDialogs(ctx context.Context, c *chat) error {
+	var actions []action
 	for _, user := range c.With {
 		read := c.seqs[c.Later-1]
 		if t.people[user].Visitor {
 			read = c.seqs[c.Unread-1]
 		}
-		deeds = append(deeds, deed{user, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: c.id, Seq: read}, &pb.MarkReadResponse{}})
+		actions = append(actions, action{user, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: c.id, Seq: read}, &pb.MarkReadResponse{}})
 	}
 	for _, user := range c.Pinned { // The last one to be pinned comes first.
-		deeds = append(deeds, deed{user, "Dialogs.SetPinned", &pb.SetPinnedRequest{ConversationId: c.id, Place: 1}, &pb.SetPinnedResponse{}})
+		actions = append(actions, action{user, "Dialogs.SetPinned", &pb.SetPinnedRequest{ConversationId: c.id, Place: 1}, &pb.SetPinnedResponse{}})
 	}
 	until := t.Now().Add(forAYear).UnixMilli()
 	for _, user := range c.Muted {
-		deeds = append(deeds, deed{user, "Dialogs.SetMuted", &pb.SetMutedRequest{ConversationId: c.id, Until: until}, &pb.SetMutedResponse{}})
+		actions = append(actions, action{user, "Dialogs.SetMuted", &pb.SetMutedRequest{ConversationId: c.id, Until: until}, &pb.SetMutedResponse{}})
 	}
 	for _, user := range c.Archived {
-		deeds = append(deeds, deed{user, "Dialogs.SetArchived", &pb.SetArchivedRequest{ConversationId: c.id, Archived: true}, &pb.SetArchivedResponse{}})
+		actions = append(actions, action{user, "Dialogs.SetArchived", &pb.SetArchivedRequest{ConversationId: c.id, Archived: true}, &pb.SetArchivedResponse{}})
 	}
 	for user, text := range c.Drafts {
-		deeds = append(deeds, deed{user, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: c.id, Text: text}, &pb.SetDraftResponse{}})
+		actions = append(actions, action{user, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: c.id, Text: text}, &pb.SetDraftResponse{}})
 	}
 	for _, s := range c.Scheduled {
 		req := &pb.ScheduleRequest{ConversationId: c.id, RequestId: rand.Text(), Content: pb.TextContent(s.Text), At: t.Now().Add(s.After).UnixMilli()}
-		deeds = append(deeds, deed{s.By, "Timers.Schedule", req, &pb.ScheduleResponse{}})
+		actions = append(actions, action{s.By, "Timers.Schedule", req, &pb.ScheduleResponse{}})
 	}
-	return together(deeds, func(d deed) error { return t.call(ctx, d.by, d.method, d.req, d.resp) })
+	return forEachParallel(actions, func(d action) error { return t.call(ctx, d.by, d.method, d.req, d.resp) })
 }
 
-// together calls do for all items concurrently and waits for all calls.
-func together[T any](items []T, do func(T) error) error {
+// forEachParallel calls do for all items concurrently and waits for all calls.
+func forEachParallel[T any](items []T, do func(T) error) error {
 	errs := make([]error, len(items))
 	var all sync.WaitGroup
 	for i, item := range items {

@@ -19,7 +19,7 @@ func newPhrase(s string) phrase {
 	s, whole := strings.CutPrefix(s, "=")
 	s, question := strings.CutSuffix(s, "?")
 	s, open := strings.CutSuffix(s, "*")
-	p := phrase{text: plain(s), whole: whole, question: question}
+	p := phrase{text: normalize(s), whole: whole, question: question}
 	switch first := []rune(s + " ")[0]; {
 	case whole:
 	case unicode.Is(unicode.Han, first) || !unicode.IsLetter(first):
@@ -41,9 +41,9 @@ func (p phrase) in(text string, question bool) bool {
 	return strings.Contains(text, p.text)
 }
 
-// plain returns a text in lower case, with exactly one space between its words, at its
+// normalize returns a text in lower case, with exactly one space between its words, at its
 // beginning and at its end.
-func plain(text string) string {
+func normalize(text string) string {
 	text = strings.ReplaceAll(strings.ToLower(text), "ё", "е")
 	words := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsPunct(r) || unicode.IsSpace(r) })
 	return " " + strings.Join(words, " ") + " "
@@ -55,7 +55,7 @@ func isQuestion(text string) bool { return strings.ContainsAny(text, "?？") }
 // topicsOf returns the topics of a text, in the order of topics.txt. The last one is
 // general: aboutQuestion or aboutAnything.
 func (s *Script) topicsOf(text string) []*topic {
-	question, text := isQuestion(text), plain(text)
+	question, text := isQuestion(text), normalize(text)
 	var found []*topic
 	for _, t := range s.topics {
 		if t.name == aboutQuestion && question {

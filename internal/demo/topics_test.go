@@ -2,7 +2,7 @@ package demo
 
 import "testing"
 
-func TestTextsHaveTopicsInEveryLanguage(t *testing.T) {
+func TestTopics_MatchInEveryLanguage(t *testing.T) {
 	s, err := BuiltIn()
 	if err != nil {
 		t.Fatal(err)

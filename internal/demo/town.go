@@ -37,8 +37,8 @@ type Config struct {
 	// Now is the server's time, and Clock how much faster than real time it runs. Default: this machine's, and 1.
 	Now   func() time.Time
 	Clock float64
-	// Trouble receives errors of single people. The town continues. Optional.
-	Trouble func(error)
+	// OnError receives errors of single people. The town continues. Optional.
+	OnError func(error)
 }
 
 // callTimeout bounds one call.
@@ -47,21 +47,21 @@ const callTimeout = 30 * time.Second
 // A Town is a running town. One goroutine, that of Live, makes all decisions.
 type Town struct {
 	Config
-	rng    *rand.Rand
-	people map[string]*resident
-	chats  []*chat
-	tribes []*chat
-	square *chat
-	agenda agenda
-	heard  chan heard // messages of visitors
+	rng       *rand.Rand
+	people    map[string]*resident
+	chats     []*chat
+	tribes    []*chat
+	mainGroup *chat
+	schedule  schedule
+	inbox     chan visitorMessage // messages of visitors
 
 	awake  bool
 	seen   time.Time      // when a visitor was last connected
 	active time.Time      // when a visitor last did something
 	said   map[string]int // how often each answer was given
 
-	middle  *geo.Point // nil: no visitor has shown themselves yet
-	outings int
+	center     *geo.Point // nil: no visitor has shown themselves yet
+	encounters int
 }
 
 // A resident is a person of the town, who may be connected or not.
@@ -89,12 +89,12 @@ func Open(ctx context.Context, cfg Config) (*Town, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	if cfg.Trouble == nil {
-		cfg.Trouble = func(error) {}
+	if cfg.OnError == nil {
+		cfg.OnError = func(error) {}
 	}
 	t := &Town{
 		Config: cfg, rng: rand.New(rand.NewPCG(rand.Uint64(), 0)), people: map[string]*resident{},
-		heard: make(chan heard, maxHeard), said: map[string]int{},
+		inbox: make(chan visitorMessage, maxHeard), said: map[string]int{},
 	}
 	for _, p := range cfg.Script.People {
 		t.people[p.ID] = &resident{Person: p}
@@ -106,18 +106,18 @@ func Open(ctx context.Context, cfg Config) (*Town, error) {
 	return t, nil
 }
 
-// Live runs the town until ctx ends.
-func (t *Town) Live(ctx context.Context) {
+// Run runs the town until ctx ends.
+func (t *Town) Run(ctx context.Context) {
 	defer t.close()
 	t.seen = time.Now() // The person who started the town will probably connect soon.
 	t.after(0, t.watch)
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
-		case h := <-t.heard:
-			t.hear(h)
-		case <-t.agenda.due():
-			t.report(ctx, t.agenda.next()(ctx))
+		case h := <-t.inbox:
+			t.handleMessage(h)
+		case <-t.schedule.due():
+			t.report(ctx, t.schedule.next()(ctx))
 		}
 	}
 }
@@ -125,13 +125,13 @@ func (t *Town) Live(ctx context.Context) {
 // report passes an error on, unless it was caused by the end of the town.
 func (t *Town) report(ctx context.Context, err error) {
 	if err != nil && ctx.Err() == nil {
-		t.Trouble(err)
+		t.OnError(err)
 	}
 }
 
 // after adds an action to the agenda.
 func (t *Town) after(d time.Duration, do func(context.Context) error) {
-	t.agenda.add(time.Now().Add(time.Duration(float64(d)/t.Pace)), do)
+	t.schedule.add(time.Now().Add(time.Duration(float64(d)/t.Pace)), do)
 }
 
 // since returns the time since at, measured at the pace of the town. For a zero time it
@@ -142,8 +142,8 @@ func (t *Town) since(at time.Time) time.Duration {
 
 const longAgo = 1000 * time.Hour
 
-// between returns a random duration.
-func (t *Town) between(least, most time.Duration) time.Duration {
+// randomDuration returns a random duration.
+func (t *Town) randomDuration(least, most time.Duration) time.Duration {
 	return least + time.Duration(t.rng.Int64N(int64(most-least)))
 }
 
@@ -213,9 +213,9 @@ func (t *Town) tokenOf(p *resident) (string, error) {
 	return token, nil
 }
 
-// ask calls a method over HTTP, like a phone in the background. The user does not appear
+// callHTTP calls a method over HTTP, like a phone in the background. The user does not appear
 // online.
-func (t *Town) ask(ctx context.Context, p *resident, method string, req, resp proto.Message) error {
+func (t *Town) callHTTP(ctx context.Context, p *resident, method string, req, resp proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	token, err := t.tokenOf(p)

@@ -18,13 +18,13 @@ var small = map[string]string{
 	"chats/pair.txt": "direct: lev ann\n\nlev: Hi!\n[later]\nlev: Still there?\n",
 }
 
-func TestTheBuiltInScriptHasNoErrors(t *testing.T) {
+func TestScript_BuiltInIsValid(t *testing.T) {
 	if _, err := BuiltIn(); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestErrorsInScriptsHaveTheirPlace(t *testing.T) {
+func TestScript_ErrorsHaveFileAndLine(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
 		{"people.txt", "speaks: en", "speaks: fr", "people.txt:4: there are no answers in the language \"fr\""},
 		{"people.txt", "speaks: en", "speaks en", "people.txt:4: \"speaks en\" is not like"},
@@ -57,8 +57,8 @@ func TestErrorsInScriptsHaveTheirPlace(t *testing.T) {
 	}
 }
 
-func TestTheAgendaIsInOrderOfTime(t *testing.T) {
-	var a agenda
+func TestSchedule_IsOrderedByTime(t *testing.T) {
+	var a schedule
 	var done strings.Builder
 	now := time.Now()
 	for _, e := range []struct {

@@ -24,7 +24,7 @@ const (
 	homeResolution, areaResolution = 6, 8
 )
 
-// followPost reads a line that only a post can have below it, and returns the users who act:
+// readPostAction reads a line that only a post can have below it, and returns the users who act:
 //
 //	public: yes
 //	picture: chen dawn The first light    makes the post an album: who adds which scene, and the caption
@@ -34,17 +34,17 @@ const (
 //	weeks: 8
 //	seats: 3
 //	going: chen lev tomas dana            who answers, in this order
-func (s *Script) followPost(to *Line, l line, key, value string) (actors []string, err error) {
-	switch m := to.Meeting; {
+func (s *Script) readPostAction(to *Line, l line, key, value string) (actors []string, err error) {
+	switch m := to.Meetup; {
 	case key == "public":
 		to.Public = value == "yes"
 	case key == "picture":
 		by, rest, _ := strings.Cut(value, " ")
 		scene, caption, _ := strings.Cut(rest, " ")
-		to.Pictures = append(to.Pictures, Line{By: by, Photo: scene, Text: caption})
+		to.Images = append(to.Images, Line{By: by, Photo: scene, Text: caption})
 		return []string{by}, requireScene(l, scene)
 	case key == "when":
-		to.Meeting, err = readWhen(l, value)
+		to.Meetup, err = readWhen(l, value)
 	case m != nil && key == "about":
 		m.About = value
 	case m != nil && key == "address":
@@ -62,14 +62,14 @@ func (s *Script) followPost(to *Line, l line, key, value string) (actors []strin
 	return nil, err
 }
 
-func readWhen(l line, value string) (*Meeting, error) {
+func readWhen(l line, value string) (*Meetup, error) {
 	var day, lasts string
 	var hour, minute time.Duration
 	_, err := fmt.Sscanf(value, "%s %d:%d %s", &day, &hour, &minute, &lasts)
 	length, unread := time.ParseDuration(lasts)
 	for weekday := range time.Saturday + 1 {
 		if weekday.String() == day && err == nil && unread == nil {
-			return &Meeting{Day: weekday, Begins: hour*time.Hour + minute*time.Minute, Lasts: length}, nil
+			return &Meetup{Day: weekday, Begins: hour*time.Hour + minute*time.Minute, Lasts: length}, nil
 		}
 	}
 	return nil, l.errorf("%q is not like \"Sunday 07:30 4h\"", value)
@@ -82,8 +82,8 @@ func (l *Line) readers() *pb.Readers {
 	return nil
 }
 
-// foundTribe founds a tribe with all its posts and comments, unless that was done before. Residents write nothing there later.
-func (t *Town) foundTribe(ctx context.Context, c *chat) error {
+// createTribe founds a tribe with all its posts and comments, unless that was done before. Residents write nothing there later.
+func (t *Town) createTribe(ctx context.Context, c *chat) error {
 	founder, made := c.With[0], &pb.CreateTribeResponse{}
 	err := t.call(ctx, founder, "Tribes.Create", &pb.CreateTribeRequest{
 		RequestId: fmt.Sprintf("town %x", sha256.Sum256([]byte(c.Name)))[:maxRequestID],
@@ -104,18 +104,18 @@ func (t *Town) foundTribe(ctx context.Context, c *chat) error {
 		return err
 	}
 	t.report(ctx, t.cover(ctx, c)) // The server may take no files.
-	if err := t.gather(ctx, c); err != nil {
+	if err := t.addMembers(ctx, c); err != nil {
 		return err
 	}
 	for i, post := range c.Lines {
-		if err := t.recount(ctx, c, i+1); err != nil {
+		if err := t.sendBacklog(ctx, c, i+1); err != nil {
 			return err
 		}
 		if err := t.comment(ctx, &pb.OpenThreadRequest{ConversationId: c.id, Seq: c.seqs[i]}, post.Comments); err != nil {
 			return err
 		}
 	}
-	return t.settle(ctx, c)
+	return t.setUpDialogs(ctx, c)
 }
 
 func (t *Town) comment(ctx context.Context, post *pb.OpenThreadRequest, comments []Line) error {
@@ -151,7 +151,7 @@ func (t *Town) makeAlbum(ctx context.Context, c *chat, l *Line) (uint64, error) 
 	if err := t.call(ctx, l.By, "Albums.Create", req, made); err != nil {
 		return 0, err
 	}
-	for _, p := range l.Pictures {
+	for _, p := range l.Images {
 		media, err := t.upload(ctx, t.people[p.By], p.Photo)
 		if t.report(ctx, err); err != nil { // The server may take no files.
 			break
@@ -172,7 +172,7 @@ func (t *Town) announce(ctx context.Context, c *chat, l *Line) (uint64, error) {
 		return 0, err
 	}
 	const layout = "2006-01-02T15:04"
-	m, now, made := l.Meeting, t.Now().In(zone), &pb.CreateGatheringResponse{}
+	m, now, made := l.Meetup, t.Now().In(zone), &pb.CreateGatheringResponse{}
 	starts := time.Date(now.Year(), now.Month(), now.Day()+1+int(m.Day-now.Weekday()+6)%7, 0, 0, 0, 0, zone).Add(m.Begins)
 	req := &pb.CreateGatheringRequest{
 		ConversationId: c.id, RequestId: rand.Text(), Title: l.Text, Description: m.About, Readers: l.readers(), Seats: m.Seats, Address: m.Address,
@@ -193,10 +193,10 @@ func (t *Town) announce(ctx context.Context, c *chat, l *Line) (uint64, error) {
 
 // moveTribes takes the tribes along with the town, so that visitors find them by their own area.
 func (t *Town) moveTribes(ctx context.Context) (err error) {
-	home := geo.At(*t.middle, homeResolution).String()
+	home := geo.At(*t.center, homeResolution).String()
 	for _, c := range t.tribes {
 		if c.id != 0 {
-			err = errors.Join(err, t.ask(ctx, t.people[c.With[0]], "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: c.id, Home: &home}, &pb.ChangeTribeResponse{}))
+			err = errors.Join(err, t.callHTTP(ctx, t.people[c.With[0]], "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: c.id, Home: &home}, &pb.ChangeTribeResponse{}))
 		}
 	}
 	return err

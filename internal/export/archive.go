@@ -47,17 +47,17 @@ type Archive struct {
 // Write writes the ZIP file.
 func (a Archive) Write(to io.Writer) error {
 	w := &writer{
-		Archive: a, say: legal.Words(a.Language), files: newFiles(to, a),
+		Archive: a, say: legal.Translator(a.Language), files: newZipWriter(to, a),
 		names: map[string]string{}, titles: map[uint64]string{}, attached: map[string]attachment{},
 	}
 	if err := w.ownFiles(); err != nil { // First, so that messages find them.
 		return err
 	}
-	w.you = w.newBook("you/", w.say("What is stored about you"))
+	w.you = w.newPager("you/", w.say("What is stored about you"))
 	if err := w.rows(w.you, w.Who.Ref()); err != nil {
 		return err
 	}
-	if err := w.elsewhere(); err != nil {
+	if err := w.writeOtherEntities(); err != nil {
 		return err
 	}
 	if err := w.you.close(); err != nil {
@@ -73,10 +73,10 @@ func (a Archive) Write(to io.Writer) error {
 type writer struct {
 	Archive
 	say    func(english string) string // translates
-	files  *files
+	files  *zipWriter
 	names  map[string]string // of people, by user id; at most maxNames
 	titles map[uint64]string // of conversations
-	you    *book
+	you    *pager
 	chats  []chat
 
 	attached map[string]attachment // the files in the copy, by ref; about 200 bytes for each
@@ -86,8 +86,8 @@ type writer struct {
 // tracesPage is the number of the person's rows that are read at once to find other entities.
 const tracesPage = 1000
 
-// elsewhere writes what other entities have about the person.
-func (w *writer) elsewhere() error {
+// writeOtherEntities writes what other entities have about the person.
+func (w *writer) writeOtherEntities() error {
 	done := map[entity.Ref]bool{}
 	for last, more := []byte(nil), true; more; {
 		var places []entity.Ref
@@ -118,13 +118,13 @@ func (w *writer) index() error {
 	slices.SortFunc(w.chats, func(a, b chat) int { return cmp.Or(cmp.Compare(b.At, a.At), cmp.Compare(a.ID, b.ID)) })
 	m := w.head(w.say("Your data"), "")
 	m = m.raw(`<p class="lead">`).text(w.say("This is a copy of everything that the server stores about you.")).raw("</p>")
-	m = m.raw(`<p class="soft">`).text(w.say("Made on")).raw(" ").moment(w.At.UnixMilli()).raw(". ").text(w.say("All times are UTC.")).raw("</p>")
+	m = m.raw(`<p class="soft">`).text(w.say("Made on")).raw(" ").timestamp(w.At.UnixMilli()).raw(". ").text(w.say("All times are UTC.")).raw("</p>")
 	m = m.raw("<h2>").text(w.say("Chats")).raw(`</h2><ul class="list">`)
 	for _, c := range w.chats {
 		m = m.raw(`<li><a href="chats/`).number(c.ID).raw(`/1.html"><b dir="auto">`).text(c.Title).raw(`</b><span class="soft">`)
 		m = m.text(w.say("Messages")).raw(": ").number(uint64(c.Messages))
 		if c.At != 0 {
-			m = m.raw(" · ").moment(c.At)
+			m = m.raw(" · ").timestamp(c.At)
 		}
 		m = m.raw("</span></a></li>")
 	}
@@ -135,7 +135,7 @@ func (w *writer) index() error {
 	m = m.raw("</ul><h2>").text(w.say("What is stored about you")).raw(`</h2><ul class="list">`)
 	m = m.contents(w.you.sections)
 	m = m.raw(`</ul><footer>`).text(w.say("Beside each page is a file for programs, which ends with .json. The file manifest.json has the checksums of all files.")).raw("</footer>")
-	return w.files.both("index", m.end(), struct {
+	return w.files.addHTMLAndJSON("index", m.end(), struct {
 		Chats []chat `json:"chats"`
 	}{w.chats})
 }

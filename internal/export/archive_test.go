@@ -25,20 +25,20 @@ import (
 	"kith/internal/export"
 )
 
-// A town is a server with people who talk.
-type town struct {
+// A testServer is a server with people who talk.
+type testServer struct {
 	*sim.Server
 	t     *testing.T
 	reg   *entity.Registry
 	calls int
 }
 
-func newTown(t *testing.T) *town {
+func newTestServer(t *testing.T) *testServer {
 	reg, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &town{Server: sim.NewServer(reg), t: t, reg: reg}
+	return &testServer{Server: sim.NewServer(reg), t: t, reg: reg}
 }
 
 func person(name string) entity.Caller {
@@ -46,7 +46,7 @@ func person(name string) entity.Caller {
 }
 
 // do makes a call that must succeed.
-func do[Resp proto.Message](s *town, who, method string, req proto.Message) Resp {
+func do[Resp proto.Message](s *testServer, who, method string, req proto.Message) Resp {
 	s.t.Helper()
 	r := req.ProtoReflect()
 	if f := r.Descriptor().Fields().ByName("request_id"); f != nil {
@@ -68,14 +68,14 @@ func do[Resp proto.Message](s *town, who, method string, req proto.Message) Resp
 	return out.Reply.(Resp)
 }
 
-func (s *town) say(who string, in uint64, text string) uint64 {
+func (s *testServer) say(who string, in uint64, text string) uint64 {
 	s.t.Helper()
 	content := pb.TextContent(text)
 	return do[*pb.SendResponse](s, who, "Messages.Send", &pb.SendRequest{ConversationId: in, Content: content}).Seq
 }
 
-// copyFor returns the files of somebody's copy, by path.
-func (s *town) copyFor(who, language string) map[string]string {
+// exportFor returns the files of somebody's copy, by path.
+func (s *testServer) exportFor(who, language string) map[string]string {
 	s.t.Helper()
 	var out bytes.Buffer
 	if err := s.write(who, language, &out, func() error { return nil }); err != nil {
@@ -100,7 +100,7 @@ func (s *town) copyFor(who, language string) map[string]string {
 	return files
 }
 
-func (s *town) write(who, language string, to io.Writer, allowed func() error) error {
+func (s *testServer) write(who, language string, to io.Writer, allowed func() error) error {
 	return export.Archive{Who: person(who), Language: language, At: time.Unix(1e9, 0), Source: func(look func(*entity.View)) error {
 		if err := allowed(); err != nil {
 			return err
@@ -119,8 +119,8 @@ var hostile = []string{
 }
 
 // Names, titles and texts are written by others, who may want to harm whoever opens the copy.
-func TestTextsDoNoHarm(t *testing.T) {
-	s := newTown(t)
+func TestExport_EscapesUserText(t *testing.T) {
+	s := newTestServer(t)
 	for _, who := range []string{"ann", "eve"} {
 		do[*pb.ConnectDeviceResponse](s, who, "Devices.Connect", &pb.ConnectDeviceRequest{Model: hostile[0]})
 	}
@@ -138,7 +138,7 @@ func TestTextsDoNoHarm(t *testing.T) {
 	attributes := regexp.MustCompile(` on[a-z]+=["'a-z]`)
 	known := strings.Fields("doctype html head meta title style body a h1 h2 p ul li b span section dl dt dd nav article header time i blockquote footer")
 	path := regexp.MustCompile(`^(index|manifest|you/\d+|chats/\d+/\d+)\.(html|json)$`)
-	for name, content := range s.copyFor("ann", "en") {
+	for name, content := range s.exportFor("ann", "en") {
 		if !path.MatchString(name) {
 			t.Errorf("there is a file %q", name)
 		}
@@ -160,11 +160,11 @@ func TestTextsDoNoHarm(t *testing.T) {
 	}
 }
 
-func TestTheIndexHasEachTitleOnceAndLeadsToAllSections(t *testing.T) {
-	s := newTown(t)
+func TestExport_IndexLinksEverySectionOnce(t *testing.T) {
+	s := newTestServer(t)
 	ab := do[*pb.OpenDirectResponse](s, "ann", "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
 	s.say("ann", ab, "hello")
-	files := s.copyFor("ann", "en")
+	files := s.exportFor("ann", "en")
 	index := files["index.html"]
 	for _, found := range regexp.MustCompile(`<section id="(\w+)"><h2>([^<]+)`).FindAllStringSubmatch(files["you/1.html"], -1) {
 		if n := strings.Count(index, "<b>"+found[2]+"</b>"); n != 1 || !strings.Contains(index, "#"+found[1]+`"`) {
@@ -176,15 +176,15 @@ func TestTheIndexHasEachTitleOnceAndLeadsToAllSections(t *testing.T) {
 	}
 }
 
-func TestWhatOthersWroteInAProtectedConversationStaysThere(t *testing.T) {
-	s := newTown(t)
+func TestExport_OmitsOthersProtectedMessages(t *testing.T) {
+	s := newTestServer(t)
 	ab := do[*pb.OpenDirectResponse](s, "ann", "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
 	do[*pb.AcceptDirectResponse](s, "bob", "Directs.Accept", &pb.AcceptDirectRequest{ConversationId: ab})
 	secret := s.say("bob", ab, "the secret of bob")
 	content := pb.TextContent("the answer of ann")
 	do[*pb.SendResponse](s, "ann", "Messages.Send", &pb.SendRequest{ConversationId: ab, Content: content, Reply: &pb.Reply{Seq: secret}})
 	has := func(words string) bool {
-		for _, text := range s.copyFor("ann", "") {
+		for _, text := range s.exportFor("ann", "") {
 			if strings.Contains(text, words) {
 				return true
 			}
@@ -200,8 +200,8 @@ func TestWhatOthersWroteInAProtectedConversationStaysThere(t *testing.T) {
 	}
 }
 
-func TestACopyHasNothingThatOthersKeepAboutThePerson(t *testing.T) {
-	s := newTown(t)
+func TestExport_OmitsOthersPrivateData(t *testing.T) {
+	s := newTestServer(t)
 	for _, who := range []string{"vera", "xav"} {
 		do[*pb.ConnectDeviceResponse](s, who, "Devices.Connect", &pb.ConnectDeviceRequest{})
 	}
@@ -209,7 +209,7 @@ func TestACopyHasNothingThatOthersKeepAboutThePerson(t *testing.T) {
 	do[*pb.ExceptPrivacyResponse](s, "vera", "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_PRESENCE, UserIds: []string{"xav"}, Rule: pb.ExceptPrivacyRequest_REFUSED})
 	do[*pb.BlockResponse](s, "vera", "Privacy.Block", &pb.BlockRequest{UserId: "xav"})
 	for who, want := range map[string]bool{"vera": true, "xav": false} {
-		all := fmt.Sprint(s.copyFor(who, ""))
+		all := fmt.Sprint(s.exportFor(who, ""))
 		for _, words := range []string{"Nuisance", "BlockedPerson", "PrivacyException"} {
 			if got := strings.Contains(all, words); got != want {
 				t.Errorf("the copy for %s has %s: %v, want %v", who, words, got, want)
@@ -219,8 +219,8 @@ func TestACopyHasNothingThatOthersKeepAboutThePerson(t *testing.T) {
 }
 
 // Whoever has many messages gets them in pages, each message once and in order.
-func TestManyMessagesAreInPages(t *testing.T) {
-	s := newTown(t)
+func TestExport_PaginatesMessages(t *testing.T) {
+	s := newTestServer(t)
 	do[*pb.ConnectDeviceResponse](s, "ann", "Devices.Connect", &pb.ConnectDeviceRequest{})
 	team := do[*pb.CreateGroupResponse](s, "ann", "Groups.Create", &pb.CreateGroupRequest{Name: "team"}).ConversationId
 	var want []uint64
@@ -232,7 +232,7 @@ func TestManyMessagesAreInPages(t *testing.T) {
 		}
 		want = append(want, seq)
 	}
-	files := s.copyFor("ann", "zh")
+	files := s.exportFor("ann", "zh")
 	var got []uint64
 	for page := 1; ; page++ {
 		path := fmt.Sprintf("chats/%d/%d", team, page)
@@ -259,10 +259,10 @@ func TestManyMessagesAreInPages(t *testing.T) {
 }
 
 // The manifest has the size and the checksum of each other file.
-func TestTheManifestIsRight(t *testing.T) {
-	s := newTown(t)
+func TestExport_ManifestMatchesFiles(t *testing.T) {
+	s := newTestServer(t)
 	do[*pb.ConnectDeviceResponse](s, "ann", "Devices.Connect", &pb.ConnectDeviceRequest{})
-	files := s.copyFor("ann", "ru")
+	files := s.exportFor("ann", "ru")
 	var manifest struct {
 		Format int
 		Files  []struct {
@@ -284,8 +284,8 @@ func TestTheManifestIsRight(t *testing.T) {
 }
 
 // A copy that was stopped while somebody downloads it cannot be opened, also not in part.
-func TestAStoppedCopyCannotBeOpened(t *testing.T) {
-	s := newTown(t)
+func TestExport_InterruptedArchiveCannotBeOpened(t *testing.T) {
+	s := newTestServer(t)
 	do[*pb.ConnectDeviceResponse](s, "ann", "Devices.Connect", &pb.ConnectDeviceRequest{})
 	team := do[*pb.CreateGroupResponse](s, "ann", "Groups.Create", &pb.CreateGroupRequest{Name: "team"}).ConversationId
 	s.say("ann", team, "hello")
@@ -311,8 +311,8 @@ func TestAStoppedCopyCannotBeOpened(t *testing.T) {
 	}
 }
 
-func TestAnErasureEndsACopy(t *testing.T) {
-	s := newTown(t)
+func TestExport_StopsOnErasure(t *testing.T) {
+	s := newTestServer(t)
 	do[*pb.ConnectDeviceResponse](s, "ann", "Devices.Connect", &pb.ConnectDeviceRequest{})
 	s.say("ann", do[*pb.CreateGroupResponse](s, "ann", "Groups.Create", &pb.CreateGroupRequest{Name: "team"}).ConversationId, "hello")
 	looks := 0
@@ -327,28 +327,28 @@ func TestAnErasureEndsACopy(t *testing.T) {
 	}
 }
 
-func TestAPageIsCalledAfterItsOwner(t *testing.T) {
-	s := newTown(t)
+func TestExport_NamesPageAfterOwner(t *testing.T) {
+	s := newTestServer(t)
 	page := do[*pb.OpenPageResponse](s, "ann", "Pages.Open", &pb.OpenPageRequest{}).ConversationId
 	name := "Ann"
 	do[*pb.ChangeProfileResponse](s, "ann", "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name})
 	do[*pb.FollowResponse](s, "bob", "Pages.Follow", &pb.FollowRequest{UserId: "ann"})
 	do[*pb.AcceptFollowerResponse](s, "ann", "Pages.Accept", &pb.AcceptFollowerRequest{UserId: "bob"})
 	s.say("ann", page, "hello")
-	if index := s.copyFor("bob", "en")["index.json"]; !strings.Contains(index, `"Ann"`) {
+	if index := s.exportFor("bob", "en")["index.json"]; !strings.Contains(index, `"Ann"`) {
 		t.Errorf("the index is %s, want a chat that is called Ann", index)
 	}
 }
 
-func TestACopyHasWhatTheyHaveWrittenAboutAPlaceOrToGetIn(t *testing.T) {
-	s := newTown(t)
+func TestExport_IncludesDescriptionsAndJoinRequests(t *testing.T) {
+	s := newTestServer(t)
 	tribe := do[*pb.CreateTribeResponse](s, "ann", "Tribes.Create", &pb.CreateTribeRequest{Name: "Harbour", Description: "ferries", Visibility: pb.Conversation_LISTED}).ConversationId
 	do[*pb.CreateRoomResponse](s, "ann", "Rooms.Create", &pb.CreateRoomRequest{Name: "lobby"})
 	for who, text := range map[string]string{"bob": "kayak", "cat": "canoe"} {
 		do[*pb.AskToJoinResponse](s, who, "Groups.AskToJoin", &pb.AskToJoinRequest{ConversationId: tribe, Text: text})
 	}
 	for who, want := range map[string]string{"ann": "ferries lobby", "bob": "kayak"} {
-		all := fmt.Sprint(s.copyFor(who, "en"))
+		all := fmt.Sprint(s.exportFor(who, "en"))
 		for _, word := range []string{"ferries", "lobby", "kayak", "canoe"} {
 			if has := strings.Contains(all, word); has != strings.Contains(want, word) {
 				t.Errorf("the copy of %s has %q: %v", who, word, has)

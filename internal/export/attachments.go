@@ -17,10 +17,10 @@ import (
 
 // A Fetch opens a file as a download by the person does. A refusal is an *entity.Error; reading fails
 // when the copy has to end.
-type Fetch func(place *pb.FilePlace) (*Fetched, error)
+type Fetch func(place *pb.FilePlace) (*OpenFile, error)
 
-// A Fetched is an open file.
-type Fetched struct {
+// A OpenFile is an open file.
+type OpenFile struct {
 	io.ReadCloser
 	Kind pb.FileFacts_Kind
 	Mime string
@@ -38,7 +38,7 @@ type attachment struct {
 	Path   string `json:"path,omitempty"`
 	Absent string `json:"absent,omitempty"` // a sentence for people
 
-	picture bool
+	isImage bool
 }
 
 // ownPage is the number of the person's files that are listed at once.
@@ -46,7 +46,7 @@ const ownPage = 100
 
 // ownFiles writes all files that the person has uploaded, and the pages that list them.
 func (w *writer) ownFiles() error {
-	b := w.newBook("files/", w.say("Your files"))
+	b := w.newPager("files/", w.say("Your files"))
 	for cursor, more := "", w.Fetch != nil; more; more = cursor != "" {
 		var page *pb.ListFilesResponse
 		var unread error
@@ -66,40 +66,40 @@ func (w *writer) ownFiles() error {
 	return b.close()
 }
 
-func (b *book) ownFile(f *pb.FileItem) (err error) {
-	w := b.w
+func (pag *pager) ownFile(f *pb.FileItem) (err error) {
+	w := pag.w
 	a := attachment{Ref: f.Ref, Name: f.Name, Absent: w.say("The upload of this file is not complete.")}
 	if f.State != pb.OwnFile_UPLOADING {
 		a, err = w.attach("files/yours/", &pb.FilePlace{Ref: f.Ref})
 	}
 	if err == nil {
-		err = b.turn()
+		err = pag.nextPageIfFull()
 	}
 	if err != nil {
 		return err
 	}
 	w.own++
-	b.html = b.html.raw(`<article><header><b dir="auto">`).text(f.Name).raw("</b><time>").moment(f.At).raw("</time></header>")
-	b.show(a)
-	b.html = b.html.raw("</article>")
+	pag.html = pag.html.raw(`<article><header><b dir="auto">`).text(f.Name).raw("</b><time>").timestamp(f.At).raw("</time></header>")
+	pag.show(a)
+	pag.html = pag.html.raw("</article>")
 	return nil
 }
 
 // attachments writes the files of a message that are not in the copy yet, and shows all of them in the page.
-func (b *book) attachments(seq uint64, content *pb.Content) error {
-	if b.w.Fetch == nil {
+func (pag *pager) attachments(seq uint64, content *pb.Content) error {
+	if pag.w.Fetch == nil {
 		return nil
 	}
 	for _, ref := range conversations.Files(content) {
-		a, there := b.w.attached[ref]
+		a, there := pag.w.attached[ref]
 		if !there {
 			var err error
-			place := &pb.FilePlace{Ref: ref, ConversationId: b.data.ConversationID, Seq: seq}
-			if a, err = b.w.received(place, content.GetImage().GetOnce()); err != nil {
+			place := &pb.FilePlace{Ref: ref, ConversationId: pag.data.ConversationID, Seq: seq}
+			if a, err = pag.w.received(place, content.GetImage().GetOnce()); err != nil {
 				return err
 			}
 		}
-		b.show(a)
+		pag.show(a)
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func (w *writer) received(place *pb.FilePlace, once bool) (attachment, error) {
 	case err != nil:
 		return attachment{}, err
 	case refused != nil:
-		return w.absent(place.Ref, refused)
+		return w.absenceReason(place.Ref, refused)
 	case carried.Published: // They are not about the person, and can have any size.
 		return attachment{Ref: place.Ref, Name: carried.Name, Absent: w.say("The files of channels and pages are not in this copy.")}, nil
 	}
@@ -129,20 +129,20 @@ func (w *writer) received(place *pb.FilePlace, once bool) (attachment, error) {
 func (w *writer) attach(folder string, place *pb.FilePlace) (a attachment, err error) {
 	f, err := w.Fetch(place)
 	if err != nil {
-		return w.absent(place.Ref, err)
+		return w.absenceReason(place.Ref, err)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	a = attachment{Ref: place.Ref, Name: f.Name, picture: f.Kind == pb.FileFacts_PICTURE}
+	a = attachment{Ref: place.Ref, Name: f.Name, isImage: f.Kind == pb.FileFacts_PICTURE}
 	a.Path = folder + fileName(len(w.attached)+1, f.Name, f.Mime)
 	if err = w.files.stream(a.Path, a.Ref, f); errors.Is(err, ErrLost) { // What was read cannot be taken out of the ZIP.
-		a, err = w.absent(a.Ref, err)
+		a, err = w.absenceReason(a.Ref, err)
 	}
 	w.attached[a.Ref] = a
 	return a, err
 }
 
-// absent says why a file is not in the copy. It returns an error if it should be there.
-func (w *writer) absent(ref string, why error) (attachment, error) {
+// absenceReason says why a file is not in the copy. It returns an error if it should be there.
+func (w *writer) absenceReason(ref string, why error) (attachment, error) {
 	a, refused := attachment{Ref: ref}, &entity.Error{Code: entity.Internal}
 	switch errors.As(why, &refused); {
 	case errors.Is(why, ErrLost):
@@ -158,21 +158,21 @@ func (w *writer) absent(ref string, why error) (attachment, error) {
 }
 
 // show adds a file to the page.
-func (b *book) show(a attachment) {
-	b.data.Files = append(b.data.Files, a)
+func (pag *pager) show(a attachment) {
+	pag.data.Files = append(pag.data.Files, a)
 	if a.Path == "" {
-		b.html = b.html.raw("<p><i>").text(a.Absent).raw("</i></p>")
+		pag.html = pag.html.raw("<p><i>").text(a.Absent).raw("</i></p>")
 		return
 	}
 	folder, name := path.Split(a.Path)
-	address := b.up() + folder + url.PathEscape(name)
-	m := b.html.raw(`<p><a dir="auto" download href="`).text(address).raw(`">`)
-	if a.picture {
-		m = m.raw(`<img loading="lazy" src="`).text(address).raw(`" alt="`).text(b.w.say("Picture")).raw(`">`)
+	address := pag.pathToRoot() + folder + url.PathEscape(name)
+	m := pag.html.raw(`<p><a dir="auto" download href="`).text(address).raw(`">`)
+	if a.isImage {
+		m = m.raw(`<img loading="lazy" src="`).text(address).raw(`" alt="`).text(pag.w.say("Picture")).raw(`">`)
 	} else {
 		m = m.text(name)
 	}
-	b.html = m.raw("</a></p>")
+	pag.html = m.raw("</a></p>")
 }
 
 // The limits of a file's name in bytes. Windows allows 260 characters for a whole path.

@@ -25,11 +25,11 @@ type chat struct {
 // gets the messages by the same query as their clients, so they see nothing that they could not see
 // there.
 func (w *writer) chat(ref entity.Ref) error {
-	if err := w.entitle(ref.ID); err != nil {
+	if err := w.loadTitle(ref.ID); err != nil {
 		return err
 	}
 	c := chat{ID: ref.ID, Title: w.titles[ref.ID]}
-	b := w.newBook(fmt.Sprintf("chats/%d/", ref.ID), c.Title)
+	b := w.newPager(fmt.Sprintf("chats/%d/", ref.ID), c.Title)
 	b.data.ConversationID = ref.ID
 	if err := b.about(ref.ID); err != nil {
 		return err
@@ -37,7 +37,7 @@ func (w *writer) chat(ref entity.Ref) error {
 	for after, more := uint64(0), true; more; {
 		page, protected, err := w.history(ref.ID, after)
 		if err == nil {
-			err = w.meet(authors(page.GetEvents())...)
+			err = w.loadNames(authors(page.GetEvents())...)
 		}
 		if err != nil {
 			return err
@@ -74,7 +74,7 @@ func describe(v *entity.View, id uint64) (name string, texts []string, err error
 	var tribe *pb.GetTribeResponse
 	group, refused := entity.Ask[*pb.GetGroupResponse](v, &pb.GetGroupRequest{ConversationId: id}) // Each is refused if it is something else.
 	switch {
-	case refused != nil && damage(refused) == nil:
+	case refused != nil && storageError(refused) == nil:
 		room, refused = entity.Ask[*pb.GetRoomResponse](v, &pb.GetRoomRequest{ConversationId: id})
 	case group.GetRole() >= pb.Role_ADMIN:
 		tribe, refused = entity.Ask[*pb.GetTribeResponse](v, &pb.GetTribeRequest{ConversationId: id})
@@ -82,19 +82,19 @@ func describe(v *entity.View, id uint64) (name string, texts []string, err error
 	if group.GetRole() >= pb.Role_ADMIN || room.GetStanding() >= pb.RoomStanding_ADMIN {
 		texts = []string{tribe.GetDescription(), tribe.GetRules(), tribe.GetQuestion(), group.GetAnnouncement(), room.GetRoom().GetAnnouncement()}
 	}
-	return cmp.Or(group.GetName(), room.GetRoom().GetName()), slices.DeleteFunc(texts, func(text string) bool { return text == "" }), damage(refused)
+	return cmp.Or(group.GetName(), room.GetRoom().GetName()), slices.DeleteFunc(texts, func(text string) bool { return text == "" }), storageError(refused)
 }
 
 // about begins the first page of a conversation with what that says about itself.
-func (b *book) about(id uint64) error {
+func (pag *pager) about(id uint64) error {
 	var damaged error
-	err := b.w.Source(func(v *entity.View) { _, b.data.About, damaged = describe(v, id) })
-	if err = cmp.Or(err, damaged); err != nil || len(b.data.About) == 0 {
+	err := pag.w.Source(func(v *entity.View) { _, pag.data.About, damaged = describe(v, id) })
+	if err = cmp.Or(err, damaged); err != nil || len(pag.data.About) == 0 {
 		return err
 	}
-	err = b.turn()
-	for _, text := range b.data.About {
-		b.html = b.html.raw(`<p class="lead" dir="auto">`).text(text).raw("</p>")
+	err = pag.nextPageIfFull()
+	for _, text := range pag.data.About {
+		pag.html = pag.html.raw(`<p class="lead" dir="auto">`).text(text).raw("</p>")
 	}
 	return err
 }
@@ -112,11 +112,11 @@ func (w *writer) history(id, after uint64) (page *pb.HistoryResponse, protected 
 			protected = bound.GetYes()
 		}
 	})
-	return page, protected, cmp.Or(err, damage(unread), unanswered)
+	return page, protected, cmp.Or(err, storageError(unread), unanswered)
 }
 
-// damage returns the error of a query if it could not read its rows, and nil for a refusal.
-func damage(err error) error {
+// storageError returns the error of a query if it could not read its rows, and nil for a refusal.
+func storageError(err error) error {
 	if err != nil && entity.Public(err).Code == entity.Damaged {
 		return err
 	}
@@ -152,27 +152,27 @@ func authors(events []*pb.Event) (ids []string) {
 }
 
 // message adds a message to the page.
-func (b *book) message(e *pb.Event, sent *pb.MessageSent) error {
-	if err := b.turn(); err != nil {
+func (pag *pager) message(e *pb.Event, sent *pb.MessageSent) error {
+	if err := pag.nextPageIfFull(); err != nil {
 		return err
 	}
 	text, err := wire.AppendJSON(nil, e)
 	if err != nil {
 		return fmt.Errorf("encode message %d: %w", e.Seq, err)
 	}
-	b.data.Events = append(b.data.Events, json.RawMessage(text))
-	b.data.bytes += len(text)
-	w, m := b.w, b.html
-	moment := string(markup(nil).moment(e.At))
-	if day := moment[:len("2006-01-02")]; day != b.day {
-		b.day = day
+	pag.data.Events = append(pag.data.Events, json.RawMessage(text))
+	pag.data.bytes += len(text)
+	w, m := pag.w, pag.html
+	moment := string(markup(nil).timestamp(e.At))
+	if day := moment[:len("2006-01-02")]; day != pag.day {
+		pag.day = day
 		m = m.raw(`<p class="day">`).text(day).raw("</p>")
 	}
 	m = m.raw("<article")
 	if e.By == w.Who.User {
 		m = m.raw(` class="mine"`)
 	}
-	m = m.raw(` id="m`).number(e.Seq).raw(`"><header><b dir="auto">`).text(w.name(e.By)).raw("</b><time>").text(moment[len(b.day)+1:]).raw("</time>")
+	m = m.raw(` id="m`).number(e.Seq).raw(`"><header><b dir="auto">`).text(w.name(e.By)).raw("</b><time>").text(moment[len(pag.day)+1:]).raw("</time>")
 	if sent.EditedAt != 0 {
 		m = m.raw("<time>").text(w.say("edited")).raw("</time>")
 	}
@@ -181,11 +181,11 @@ func (b *book) message(e *pb.Event, sent *pb.MessageSent) error {
 		m = m.raw("<i>").text(w.say("Forwarded from")).raw(` <b dir="auto">`).text(w.name(f.By)).raw("</b></i>")
 	}
 	if sent.Replied != nil {
-		m = m.raw(`<blockquote dir="auto"><b>`).text(w.name(sent.RepliedBy)).raw("</b> ").text(cut(w.gist(sent.Replied))).raw("</blockquote>")
+		m = m.raw(`<blockquote dir="auto"><b>`).text(w.name(sent.RepliedBy)).raw("</b> ").text(cut(w.plainText(sent.Replied))).raw("</blockquote>")
 	}
-	b.html = m.raw(`<p dir="auto">`).text(w.gist(sent)).raw("</p>")
-	err = b.attachments(e.Seq, sent.Content)
-	b.html = b.html.raw("</article>")
+	pag.html = m.raw(`<p dir="auto">`).text(w.plainText(sent)).raw("</p>")
+	err = pag.attachments(e.Seq, sent.Content)
+	pag.html = pag.html.raw("</article>")
 	return err
 }
 
@@ -202,8 +202,8 @@ func cut(s string) string {
 	return s
 }
 
-// gist returns the content of a message as text.
-func (w *writer) gist(sent *pb.MessageSent) string {
+// plainText returns the content of a message as text.
+func (w *writer) plainText(sent *pb.MessageSent) string {
 	if sent.Revoked {
 		return w.say("This message was deleted.")
 	}

@@ -37,8 +37,8 @@ func (b badBlock) Get(key []byte) ([]byte, bool, error) {
 	return val, ok, err
 }
 
-func TestACopyDoesNotHideDamage(t *testing.T) {
-	s := newTown(t)
+func TestExport_ReportsCorruptRows(t *testing.T) {
+	s := newTestServer(t)
 	team := do[*pb.CreateGroupResponse](s, "ann", "Groups.Create", &pb.CreateGroupRequest{Name: "team"}).ConversationId
 	for _, text := range []string{"one", "tulips", "three", "four"} {
 		s.say("ann", team, text)
@@ -46,14 +46,14 @@ func TestACopyDoesNotHideDamage(t *testing.T) {
 	s.wantDamage("tulips")
 }
 
-func TestACopyDoesNotHideDamageToWhatATribeSaysAboutItself(t *testing.T) {
-	s := newTown(t)
+func TestExport_ReportsCorruptTribeDescription(t *testing.T) {
+	s := newTestServer(t)
 	do[*pb.CreateTribeResponse](s, "ann", "Tribes.Create", &pb.CreateTribeRequest{Name: "Harbour", Rules: "tulips"})
 	s.wantDamage("tulips")
 }
 
 // wantDamage writes ann's copy while the rows with a text cannot be read.
-func (s *town) wantDamage(text string) {
+func (s *testServer) wantDamage(text string) {
 	s.t.Helper()
 	pol, _ := policy.Profile("dev")
 	err := export.Archive{Who: person("ann"), Language: "en", Source: func(look func(*entity.View)) error {

@@ -39,8 +39,8 @@ func (m markup) text(s string) markup {
 
 func (m markup) number(n uint64) markup { return strconv.AppendUint(m, n, 10) }
 
-// moment appends a time in Unix milliseconds.
-func (m markup) moment(at int64) markup {
+// timestamp appends a time in Unix milliseconds.
+func (m markup) timestamp(at int64) markup {
 	return time.UnixMilli(at).UTC().AppendFormat(m, "2006-01-02 15:04")
 }
 

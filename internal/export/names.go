@@ -17,8 +17,8 @@ const (
 	meetAtOnce = 50
 )
 
-// meet learns the names of people as the person sees them.
-func (w *writer) meet(ids ...string) error {
+// loadNames learns the names of people as the person sees them.
+func (w *writer) loadNames(ids ...string) error {
 	if len(w.names) > maxNames {
 		clear(w.names)
 	}
@@ -68,8 +68,8 @@ func (w *writer) name(id string) string {
 	return id
 }
 
-// entitle learns what the person's clients call a conversation.
-func (w *writer) entitle(id uint64) error {
+// loadTitle learns what the person's clients call a conversation.
+func (w *writer) loadTitle(id uint64) error {
 	if w.titles[id] != "" {
 		return nil
 	}
@@ -87,7 +87,7 @@ func (w *writer) entitle(id uint64) error {
 		}
 	})
 	if err == nil {
-		err = w.meet(peer)
+		err = w.loadNames(peer)
 	}
 	if peer != "" {
 		title = w.name(peer)

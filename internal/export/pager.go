@@ -12,22 +12,22 @@ const (
 	pageBytes = 512 << 10
 )
 
-// A book is a series of pages of limited size, each as HTML and as JSON. Only the current page is in
+// A pager is a series of pages of limited size, each as HTML and as JSON. Only the current page is in
 // memory.
-type book struct {
+type pager struct {
 	w           *writer
 	path, title string
 	page        int // number of the current page, from 1; 0: there is none yet
 	items       int // in the current page
 	html        markup
-	data        data
+	data        pageData
 	day         string // of the last message in the page
 	sections    []section
 	open        bool // the last section is open in the current page
 }
 
-// data is the JSON of a page.
-type data struct {
+// pageData is the JSON of a page.
+type pageData struct {
 	ConversationID uint64            `json:"conversation_id,omitempty"`
 	About          []string          `json:"about,omitempty"`  // what a conversation that they run says about itself
 	Events         []json.RawMessage `json:"events,omitempty"` // messages, as Messages.History returns them
@@ -51,47 +51,47 @@ type section struct {
 	page                  int
 }
 
-func (w *writer) newBook(path, title string) *book { return &book{w: w, path: path, title: title} }
+func (w *writer) newPager(path, title string) *pager { return &pager{w: w, path: path, title: title} }
 
-// turn begins a new page if the current one is full. Call it before an item is added.
-func (b *book) turn() error {
-	if b.page > 0 && b.items < pageItems && len(b.html)+b.data.bytes < pageBytes {
-		b.items++
+// nextPageIfFull begins a new page if the current one is full. Call it before an item is added.
+func (pag *pager) nextPageIfFull() error {
+	if pag.page > 0 && pag.items < pageItems && len(pag.html)+pag.data.bytes < pageBytes {
+		pag.items++
 		return nil
 	}
-	if b.page > 0 {
-		if err := b.finish(true); err != nil {
+	if pag.page > 0 {
+		if err := pag.finish(true); err != nil {
 			return err
 		}
 	}
-	b.page++
-	b.items, b.day, b.open = 1, "", false
-	b.html = b.w.head(b.title, b.up())
+	pag.page++
+	pag.items, pag.day, pag.open = 1, "", false
+	pag.html = pag.w.head(pag.title, pag.pathToRoot())
 	return nil
 }
 
-// up leads from the folder of the pages to that of the index.
-func (b *book) up() string { return strings.Repeat("../", strings.Count(b.path, "/")) }
+// pathToRoot leads from the folder of the pages to that of the index.
+func (pag *pager) pathToRoot() string { return strings.Repeat("../", strings.Count(pag.path, "/")) }
 
 // finish writes the current page. more means that another one follows.
-func (b *book) finish(more bool) error {
-	b.endSection()
-	m := b.html.raw("<nav>")
-	if b.page > 1 {
-		m = m.raw(`<a rel="prev" href="`).number(uint64(b.page - 1)).raw(`.html">← `).text(b.w.say("Previous page")).raw("</a>")
+func (pag *pager) finish(more bool) error {
+	pag.endSection()
+	m := pag.html.raw("<nav>")
+	if pag.page > 1 {
+		m = m.raw(`<a rel="prev" href="`).number(uint64(pag.page - 1)).raw(`.html">← `).text(pag.w.say("Previous page")).raw("</a>")
 	}
 	if more {
-		m = m.raw(`<a rel="next" href="`).number(uint64(b.page + 1)).raw(`.html">`).text(b.w.say("Next page")).raw(" →</a>")
+		m = m.raw(`<a rel="next" href="`).number(uint64(pag.page + 1)).raw(`.html">`).text(pag.w.say("Next page")).raw(" →</a>")
 	}
-	err := b.w.files.both(b.path+strconv.Itoa(b.page), m.raw("</nav>").end(), b.data)
-	b.data = data{ConversationID: b.data.ConversationID}
+	err := pag.w.files.addHTMLAndJSON(pag.path+strconv.Itoa(pag.page), m.raw("</nav>").end(), pag.data)
+	pag.data = pageData{ConversationID: pag.data.ConversationID}
 	return err
 }
 
 // close writes the last page.
-func (b *book) close() error {
-	if b.page == 0 {
+func (pag *pager) close() error {
+	if pag.page == 0 {
 		return nil
 	}
-	return b.finish(false)
+	return pag.finish(false)
 }

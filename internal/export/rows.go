@@ -18,7 +18,7 @@ import (
 )
 
 // rows adds what an entity has about the person to a book.
-func (w *writer) rows(b *book, ref entity.Ref) error {
+func (w *writer) rows(b *pager, ref entity.Ref) error {
 	last := ""
 	for from, more := entity.Key(nil), true; more; more = from != nil {
 		var page []entity.ExportedRow
@@ -32,7 +32,7 @@ func (w *writer) rows(b *book, ref entity.Ref) error {
 			if err := w.prepare(r); err != nil {
 				return err
 			}
-			if err := b.turn(); err != nil {
+			if err := b.nextPageIfFull(); err != nil {
 				return err
 			}
 			if r.Table != last || !b.open {
@@ -49,26 +49,26 @@ func (w *writer) rows(b *book, ref entity.Ref) error {
 }
 
 // begin begins the section of a table.
-func (b *book) begin(r entity.ExportedRow) {
-	b.endSection()
-	title := capital(b.w.say(legal.TitleOf(r.Place)))
-	s := section{title: title, reason: b.w.say("Stored") + " " + b.w.say(r.Purpose), anchor: r.Table, page: b.page}
-	if !slices.ContainsFunc(b.sections, func(other section) bool { return other.anchor == s.anchor }) {
-		b.sections = append(b.sections, s)
+func (pag *pager) begin(r entity.ExportedRow) {
+	pag.endSection()
+	title := capitalize(pag.w.say(legal.TitleOf(r.Place)))
+	s := section{title: title, reason: pag.w.say("Stored") + " " + pag.w.say(r.Purpose), anchor: r.Table, page: pag.page}
+	if !slices.ContainsFunc(pag.sections, func(other section) bool { return other.anchor == s.anchor }) {
+		pag.sections = append(pag.sections, s)
 	}
-	b.html = b.html.raw(`<section id="`).text(s.anchor).raw(`"><h2>`).text(s.title).raw(`</h2><p class="soft">`).text(s.reason).raw("</p>")
-	b.open = true
+	pag.html = pag.html.raw(`<section id="`).text(s.anchor).raw(`"><h2>`).text(s.title).raw(`</h2><p class="soft">`).text(s.reason).raw("</p>")
+	pag.open = true
 }
 
-func (b *book) endSection() {
-	if b.open {
-		b.html = b.html.raw("</section>")
+func (pag *pager) endSection() {
+	if pag.open {
+		pag.html = pag.html.raw("</section>")
 	}
-	b.open = false
+	pag.open = false
 }
 
 // row adds a row to the page.
-func (b *book) row(r entity.ExportedRow) error {
+func (pag *pager) row(r entity.ExportedRow) error {
 	text, err := wire.AppendJSON(nil, r.Row)
 	if err != nil {
 		return fmt.Errorf("encode a row of %s: %w", r.Table, err)
@@ -77,22 +77,22 @@ func (b *book) row(r entity.ExportedRow) error {
 	for _, p := range r.Key {
 		key[p.Name] = p.Value
 	}
-	b.data.Rows = append(b.data.Rows, row{r.Table, r.Place, r.Purpose, key, json.RawMessage(text)})
-	b.data.bytes += len(text) + len(r.Purpose)
-	before := len(b.html)
-	b.html = b.html.raw("<dl>")
-	empty := len(b.html)
+	pag.data.Rows = append(pag.data.Rows, row{r.Table, r.Place, r.Purpose, key, json.RawMessage(text)})
+	pag.data.bytes += len(text) + len(r.Purpose)
+	before := len(pag.html)
+	pag.html = pag.html.raw("<dl>")
+	empty := len(pag.html)
 	for _, p := range r.Key {
 		if !slices.Contains(numbers, p.Name) {
-			b.html = b.html.raw("<dt>").text(b.w.label(p.Name)).raw(`</dt><dd dir="auto">`).text(b.w.keyValue(p)).raw("</dd>")
+			pag.html = pag.html.raw("<dt>").text(pag.w.label(p.Name)).raw(`</dt><dd dir="auto">`).text(pag.w.keyValue(p)).raw("</dd>")
 		}
 	}
-	b.fields(r.Row.ProtoReflect())
-	if len(b.html) == empty {
-		b.html = b.html[:before] // Only programs can read it.
+	pag.fields(r.Row.ProtoReflect())
+	if len(pag.html) == empty {
+		pag.html = pag.html[:before] // Only programs can read it.
 		return nil
 	}
-	b.html = b.html.raw("</dl>")
+	pag.html = pag.html.raw("</dl>")
 	return nil
 }
 
@@ -103,12 +103,12 @@ var numbers = []string{"hour", "small", "user", "seq", "room", "number", "id"}
 func (w *writer) prepare(r entity.ExportedRow) error {
 	for _, p := range r.Key {
 		if id, err := strconv.ParseUint(p.Value, 10, entity.NumberBits); err == nil && p.Name == conversation {
-			if err := w.entitle(id); err != nil {
+			if err := w.loadTitle(id); err != nil {
 				return err
 			}
 		}
 	}
-	return w.meet(named(r.Row.ProtoReflect())...)
+	return w.loadNames(referencedUsers(r.Row.ProtoReflect())...)
 }
 
 // conversation is the name of a part of a key with the number of a conversation.
@@ -122,7 +122,7 @@ func (w *writer) keyValue(p entity.KeyPart) string {
 		return w.titles[id]
 	case "act":
 		n, _ := strconv.Atoi(p.Value)
-		return w.constant(pb.Act_name[int32(n)])
+		return w.enumLabel(pb.Act_name[int32(n)])
 	}
 	return p.Value
 }
@@ -140,7 +140,7 @@ func saysMuch(f protoreflect.FieldDescriptor) bool {
 }
 
 // fields adds the fields of a message that say something to people.
-func (b *book) fields(m protoreflect.Message) {
+func (pag *pager) fields(m protoreflect.Message) {
 	all := m.Descriptor().Fields()
 	for i := range all.Len() {
 		f := all.Get(i)
@@ -156,16 +156,16 @@ func (b *book) fields(m protoreflect.Message) {
 		}
 		for _, v := range values {
 			if content, ok := v.Interface().(protoreflect.Message); ok && isContent(f) {
-				text := b.w.gist(&pb.MessageSent{Content: content.Interface().(*pb.Content)})
-				b.html = b.html.raw("<dt>").text(b.w.label("text")).raw(`</dt><dd dir="auto">`).text(text).raw("</dd>")
+				text := pag.w.plainText(&pb.MessageSent{Content: content.Interface().(*pb.Content)})
+				pag.html = pag.html.raw("<dt>").text(pag.w.label("text")).raw(`</dt><dd dir="auto">`).text(text).raw("</dd>")
 				continue
 			}
 			if f.Message() != nil {
-				b.fields(v.Message())
+				pag.fields(v.Message())
 				continue
 			}
-			b.html = b.html.raw("<dt>").text(b.w.label(string(f.Name()))).raw(`</dt><dd dir="auto">`)
-			b.html = b.w.value(b.html, f, v).raw("</dd>")
+			pag.html = pag.html.raw("<dt>").text(pag.w.label(string(f.Name()))).raw(`</dt><dd dir="auto">`)
+			pag.html = pag.w.value(pag.html, f, v).raw("</dd>")
 		}
 	}
 }
@@ -177,10 +177,10 @@ func isContent(f protoreflect.FieldDescriptor) bool {
 
 // label returns the name of a field for people.
 func (w *writer) label(name string) string {
-	return capital(w.say(strings.ReplaceAll(name, "_", " ")))
+	return capitalize(w.say(strings.ReplaceAll(name, "_", " ")))
 }
 
-func capital(words string) string {
+func capitalize(words string) string {
 	first, size := utf8.DecodeRuneInString(words)
 	return string(unicode.ToUpper(first)) + words[size:]
 }
@@ -195,12 +195,12 @@ func (w *writer) value(m markup, f protoreflect.FieldDescriptor, v protoreflect.
 		return m.text(w.say("yes")) // Fields that are false are absent.
 	case protoreflect.Int64Kind:
 		if v.Int() < seconds {
-			return m.moment(v.Int() * 1000) // As in tokens.
+			return m.timestamp(v.Int() * 1000) // As in tokens.
 		}
-		return m.moment(v.Int())
+		return m.timestamp(v.Int())
 	case protoreflect.EnumKind:
 		if value := f.Enum().Values().ByNumber(v.Enum()); value != nil {
-			return m.text(w.constant(string(value.Name())))
+			return m.text(w.enumLabel(string(value.Name())))
 		}
 	case protoreflect.StringKind:
 		if isPerson(f) {
@@ -212,8 +212,8 @@ func (w *writer) value(m markup, f protoreflect.FieldDescriptor, v protoreflect.
 	return m.text(v.String())
 }
 
-// constant returns the name of a value of an enum for people.
-func (w *writer) constant(name string) string {
+// enumLabel returns the name of a value of an enum for people.
+func (w *writer) enumLabel(name string) string {
 	return w.say(strings.ToLower(strings.ReplaceAll(name, "_", " ")))
 }
 
@@ -222,8 +222,8 @@ func isPerson(f protoreflect.FieldDescriptor) bool {
 	return f.Kind() == protoreflect.StringKind && slices.Contains([]protoreflect.Name{"user_id", "peer", "by"}, f.Name())
 }
 
-// named returns the people whom a row names.
-func named(m protoreflect.Message) (ids []string) {
+// referencedUsers returns the people whom a row names.
+func referencedUsers(m protoreflect.Message) (ids []string) {
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		if isPerson(f) && !f.IsList() {
 			ids = append(ids, v.String())

@@ -18,7 +18,7 @@ import (
 )
 
 // Who adds a table or a field also says in Russian and Chinese what it is called.
-func TestEachWordIsTranslated(t *testing.T) {
+func TestTranslations_AreComplete(t *testing.T) {
 	words := map[string]bool{"yes": true}
 	protoregistry.GlobalTypes.RangeMessages(func(m protoreflect.MessageType) bool {
 		table, _ := proto.GetExtension(m.Descriptor().Options(), pb.E_Table).(*pb.Table)
@@ -52,7 +52,7 @@ func TestEachWordIsTranslated(t *testing.T) {
 		}
 	}
 	for _, language := range Languages[1:] {
-		say := legal.Words(language)
+		say := legal.Translator(language)
 		for english := range words {
 			if !strings.HasSuffix(english, "unspecified") && say(english) == english {
 				t.Errorf("internal/legal/words/%s.txt needs a line: %s = …", language, english)

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// files are the files of a ZIP, written one after another.
-type files struct {
+// zipWriter are the files of a ZIP, written one after another.
+type zipWriter struct {
 	zip      *zip.Writer
 	at       time.Time
 	manifest manifest
@@ -22,14 +22,14 @@ type files struct {
 
 // A manifest is the content of manifest.json.
 type manifest struct {
-	Format   int       `json:"format"`
-	MadeAt   time.Time `json:"made_at"`
-	UserID   string    `json:"user_id"`
-	Language string    `json:"language"`
-	Files    []file    `json:"files"` // About 200 bytes of memory for each.
+	Format   int             `json:"format"`
+	MadeAt   time.Time       `json:"made_at"`
+	UserID   string          `json:"user_id"`
+	Language string          `json:"language"`
+	Files    []manifestEntry `json:"files"` // About 200 bytes of memory for each.
 }
 
-type file struct {
+type manifestEntry struct {
 	Path   string `json:"path"`
 	Bytes  int64  `json:"bytes"`
 	SHA256 string `json:"sha256"`
@@ -38,28 +38,28 @@ type file struct {
 	Damaged bool `json:"damaged,omitempty"` // It is only a part of that file, and may have wrong bytes.
 }
 
-func newFiles(to io.Writer, a Archive) *files {
+func newZipWriter(to io.Writer, a Archive) *zipWriter {
 	z := zip.NewWriter(to)
 	z.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) {
 		return flate.NewWriter(w, flate.BestSpeed) // The default takes three times as long for a tenth less.
 	})
 	at := a.At.UTC().Truncate(time.Second)
-	return &files{zip: z, at: at, manifest: manifest{Format: Format, MadeAt: at, UserID: a.Who.User, Language: a.Language}}
+	return &zipWriter{zip: z, at: at, manifest: manifest{Format: Format, MadeAt: at, UserID: a.Who.User, Language: a.Language}}
 }
 
 // add writes a text.
-func (f *files) add(path string, content []byte) error {
-	return f.write(file{Path: path}, zip.Deflate, bytes.NewReader(content))
+func (z *zipWriter) add(path string, content []byte) error {
+	return z.write(manifestEntry{Path: path}, zip.Deflate, bytes.NewReader(content))
 }
 
 // stream writes an uploaded file as it is: most are compressed already.
-func (f *files) stream(path, ref string, content io.Reader) error {
-	return f.write(file{Path: path, Ref: ref}, zip.Store, content)
+func (z *zipWriter) stream(path, ref string, content io.Reader) error {
+	return z.write(manifestEntry{Path: path, Ref: ref}, zip.Store, content)
 }
 
-func (f *files) write(entry file, method uint16, content io.Reader) error {
+func (z *zipWriter) write(entry manifestEntry, method uint16, content io.Reader) error {
 	sum := sha256.New()
-	w, err := f.zip.CreateHeader(&zip.FileHeader{Name: entry.Path, Method: method, Modified: f.at})
+	w, err := z.zip.CreateHeader(&zip.FileHeader{Name: entry.Path, Method: method, Modified: z.at})
 	if err == nil {
 		entry.Bytes, err = io.Copy(io.MultiWriter(w, sum), content)
 	}
@@ -67,30 +67,30 @@ func (f *files) write(entry file, method uint16, content io.Reader) error {
 		return fmt.Errorf("write a file of the copy: %w", err) // Its name must not get into a log.
 	}
 	entry.SHA256 = hex.EncodeToString(sum.Sum(nil))
-	f.manifest.Files = append(f.manifest.Files, entry)
+	z.manifest.Files = append(z.manifest.Files, entry)
 	return err
 }
 
-// both writes a page and the file with the same data for programs.
-func (f *files) both(path string, page []byte, data any) error {
+// addHTMLAndJSON writes a page and the file with the same data for programs.
+func (z *zipWriter) addHTMLAndJSON(path string, page []byte, data any) error {
 	text, err := json.Marshal(data)
 	if err != nil {
 		return fmt.Errorf("encode %s.json: %w", path, err)
 	}
-	if err := f.add(path+".html", page); err != nil {
+	if err := z.add(path+".html", page); err != nil {
 		return err
 	}
-	return f.add(path+".json", text)
+	return z.add(path+".json", text)
 }
 
 // close writes the manifest and the end of the ZIP.
-func (f *files) close() error {
-	text, err := json.MarshalIndent(f.manifest, "", " ")
+func (z *zipWriter) close() error {
+	text, err := json.MarshalIndent(z.manifest, "", " ")
 	if err != nil {
 		return fmt.Errorf("encode the manifest: %w", err)
 	}
-	if err := f.add("manifest.json", text); err != nil {
+	if err := z.add("manifest.json", text); err != nil {
 		return err
 	}
-	return f.zip.Close()
+	return z.zip.Close()
 }

@@ -33,19 +33,19 @@ const messages = "conversations/<id>/messages"
 // technical is the title of data that is in no export, because it only makes the server work.
 const technical = "technical data"
 
-// A datum is a table with data about people.
-type datum struct{ life, title, purpose string }
+// A inventoryItem is a table with data about people.
+type inventoryItem struct{ retention, title, purpose string }
 
-// Stored returns the list of what the server stores about people, for what and for how long, in
+// DataInventory returns the list of what the server stores about people, for what and for how long, in
 // Markdown. What is not translated is in English.
-func Stored(language string, pol *policy.Policy) string {
-	translate := Words(language)
+func DataInventory(language string, pol *policy.Policy) string {
+	translate := Translator(language)
 	var out strings.Builder
 	life, title := "", ""
-	for _, d := range data(pol) {
-		if d.life != life {
-			fmt.Fprintf(&out, "\n\n**%s**\n", d.inWords(translate))
-			life, title = d.life, ""
+	for _, d := range inventoryItems(pol) {
+		if d.retention != life {
+			fmt.Fprintf(&out, "\n\n**%s**\n", d.describe(translate))
+			life, title = d.retention, ""
 		}
 		if d.title != title {
 			fmt.Fprintf(&out, "\n- %s: ", translate(d.title))
@@ -58,15 +58,15 @@ func Stored(language string, pol *policy.Policy) string {
 	return strings.TrimSpace(out.String())
 }
 
-// inWords returns the heading for a life such as "For 30 days at most".
-func (d datum) inWords(translate func(string) string) string {
+// describe returns the heading for a life such as "For 30 days at most".
+func (i inventoryItem) describe(translate func(string) string) string {
 	for _, heading := range []string{forDays, afterUse} {
 		days := 0
-		if fmt.Sscanf(d.life, heading, &days); d.life == fmt.Sprintf(heading, days) {
+		if fmt.Sscanf(i.retention, heading, &days); i.retention == fmt.Sprintf(heading, days) {
 			return strings.Replace(fmt.Sprintf(translate(heading), days), " 1 days", " 1 day", 1)
 		}
 	}
-	return translate(d.life)
+	return translate(i.retention)
 }
 
 // personal returns the tables whose rows are exported or erased with a person, because these are about
@@ -82,14 +82,14 @@ var personal = sync.OnceValue(func() (tables []*pb.Table) {
 	return tables
 })
 
-// data returns what these tables store, in the order of the list.
-func data(pol *policy.Policy) []datum {
-	all := map[datum]bool{}
+// inventoryItems returns what these tables store, in the order of the list.
+func inventoryItems(pol *policy.Policy) []inventoryItem {
+	all := map[inventoryItem]bool{}
 	for _, t := range personal() {
-		all[datum{LifeOf(t, pol), TitleOf(t.Export), t.Purpose}] = true
+		all[inventoryItem{RetentionOf(t, pol), TitleOf(t.Export), t.Purpose}] = true
 	}
-	return slices.SortedFunc(maps.Keys(all), func(a, b datum) int {
-		return cmp.Or(cmp.Compare(rank(a.life), rank(b.life)), cmp.Compare(a.life, b.life), cmp.Compare(a.title, b.title), cmp.Compare(a.purpose, b.purpose))
+	return slices.SortedFunc(maps.Keys(all), func(a, b inventoryItem) int {
+		return cmp.Or(cmp.Compare(rank(a.retention), rank(b.retention)), cmp.Compare(a.retention, b.retention), cmp.Compare(a.title, b.title), cmp.Compare(a.purpose, b.purpose))
 	})
 }
 
@@ -102,8 +102,8 @@ func rank(life string) int {
 	return len(headings)
 }
 
-// LifeOf says for how long the rows of a table are kept, in the words that people read.
-func LifeOf(t *pb.Table, pol *policy.Policy) string {
+// RetentionOf says for how long the rows of a table are kept, in the words that people read.
+func RetentionOf(t *pb.Table, pol *policy.Policy) string {
 	const day = 24 * time.Hour
 	kept := time.Duration(0)
 	if t.Keep != "" {
@@ -138,9 +138,9 @@ func TitleOf(place string) string {
 	return strings.ReplaceAll(place[strings.LastIndexByte(place, '/')+1:], "_", " ")
 }
 
-// Words returns a function that translates the words in which people read about their data. The
+// Translator returns a function that translates the words in which people read about their data. The
 // files in the folder words have a line for each: the English words, " = ", and the translation.
-func Words(language string) func(string) string {
+func Translator(language string) func(string) string {
 	file, err := own.ReadFile("words/" + language + ".txt")
 	words := map[string]string{}
 	for line := range strings.Lines(string(file)) {

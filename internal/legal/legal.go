@@ -104,7 +104,7 @@ func readVersion(files fs.FS, folder string, pol *policy.Policy) (v policy.Terms
 			return v, err
 		}
 		language := strings.TrimSuffix(path.Base(name), ".md")
-		whole := strings.TrimSpace(strings.ReplaceAll(string(text), "{{stored}}", Stored(language, pol)))
+		whole := strings.TrimSpace(strings.ReplaceAll(string(text), "{{stored}}", DataInventory(language, pol)))
 		if len(whole) > maxTextBytes || strings.Count(whole, "\n\n") >= maxParagraphs {
 			return v, fmt.Errorf("%s is too long: a text can have %d KiB and %d paragraphs", name, maxTextBytes>>10, maxParagraphs)
 		}

@@ -24,7 +24,7 @@ func policyFor(t *testing.T) *policy.Policy {
 	return &p
 }
 
-func TestKithsOwnTermsAreWholeInEachLanguage(t *testing.T) {
+func TestTerms_CompleteInEveryLanguage(t *testing.T) {
 	terms, err := Load("", policyFor(t))
 	if err != nil {
 		t.Fatal(err)
@@ -44,11 +44,11 @@ func TestKithsOwnTermsAreWholeInEachLanguage(t *testing.T) {
 }
 
 // Who adds a table also says in Russian and Chinese what it is for.
-func TestEachPurposeIsTranslated(t *testing.T) {
+func TestDataInventory_PurposesAreTranslated(t *testing.T) {
 	for _, language := range []string{"ru", "zh"} {
-		translate := Words(language)
+		translate := Translator(language)
 		missing := map[string]bool{}
-		for _, d := range data(policyFor(t)) {
+		for _, d := range inventoryItems(policyFor(t)) {
 			for _, english := range []string{d.title, d.purpose} {
 				if translate(english) == english {
 					missing[english] = true
@@ -66,10 +66,10 @@ func TestEachPurposeIsTranslated(t *testing.T) {
 	}
 }
 
-func TestTheListNamesWhatIsStored(t *testing.T) {
+func TestDataInventory_ListsStoredData(t *testing.T) {
 	p := policyFor(t)
 	entity.RequestWindow.Set(p, 5*24*time.Hour)
-	list := Stored("en", p)
+	list := DataInventory("en", p)
 	for _, want := range []string{
 		"**As long as your account**", "- your profile: ", "to show others who the user is",
 		"**As long as the message**", "**For 6 days at most**\n\n- technical data: to answer a retried request",
@@ -80,7 +80,7 @@ func TestTheListNamesWhatIsStored(t *testing.T) {
 	}
 	easemob, _ := policy.Profile("easemob")
 	for _, want := range []string{"**For 180 days at most**\n\n- messages: ", "**For 365 days after the last use**\n\n- your devices: "} {
-		if list := Stored("en", &easemob); !strings.Contains(list, want) {
+		if list := DataInventory("en", &easemob); !strings.Contains(list, want) {
 			t.Errorf("the list of easemob has no %q:\n%s", want, list)
 		}
 	}
@@ -89,7 +89,7 @@ func TestTheListNamesWhatIsStored(t *testing.T) {
 	}
 }
 
-func TestTheFolderOfAnOperator(t *testing.T) {
+func TestLoad_OperatorDirectory(t *testing.T) {
 	const from = "from = 2027-01-01\n"
 	for _, c := range []struct {
 		name  string
@@ -126,12 +126,12 @@ func TestTheFolderOfAnOperator(t *testing.T) {
 	}
 }
 
-func TestMessagesThatStayAreNotPromisedToGo(t *testing.T) {
+func TestDataInventory_PromisesNoDeletionOfRetainedMessages(t *testing.T) {
 	pol, _ := policy.Profile("dev")
 	log := proto.GetExtension((&pb.Log{}).ProtoReflect().Descriptor().Options(), pb.E_Table).(*pb.Table)
 	for life, want := range map[time.Duration]string{policy.Unlimited: "As long as the conversation", 72 * time.Hour: "For 3 days at most"} {
-		if entity.MessageTTL.Set(&pol, life); LifeOf(log, &pol) != want {
-			t.Errorf("messages live %v: %q, want %q", life, LifeOf(log, &pol), want)
+		if entity.MessageTTL.Set(&pol, life); RetentionOf(log, &pol) != want {
+			t.Errorf("messages live %v: %q, want %q", life, RetentionOf(log, &pol), want)
 		}
 	}
 }

@@ -118,12 +118,12 @@ func (c *Client) Chat(ctx context.Context, req Request, write func(text string) 
 	if err != nil {
 		return Result{}, errors.New("the request to the model cannot be encoded") // The original error may quote it.
 	}
-	body = visible(body)
+	body = stripInvisible(body)
 	ctx, stop := context.WithTimeoutCause(ctx, c.limits.Total, ErrTooLong)
 	defer stop()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	a := &answer{limits: c.limits, write: write, asked: len(body), silence: time.AfterFunc(c.limits.Silence, func() { cancel(ErrSilent) })}
+	a := &responseReader{limits: c.limits, write: write, asked: len(body), silence: time.AfterFunc(c.limits.Silence, func() { cancel(ErrSilent) })}
 	defer a.silence.Stop()
 	resp, err := c.post(ctx, "/chat/completions", "application/json", bytes.NewReader(body), len(body))
 	if err != nil {
@@ -133,26 +133,26 @@ func (c *Client) Chat(ctx context.Context, req Request, write func(text string) 
 	return a.end(a.read(ctx, resp))
 }
 
-// An answer is the state of one reply that is being read.
-type answer struct {
+// An responseReader is the state of one reply that is being read.
+type responseReader struct {
 	limits  Limits
 	write   func(string) error
 	silence *time.Timer
 	asked   int // bytes of the request
 
-	text    mender
+	text    utf8Joiner
 	size    int // bytes of text and of calls so far
 	thought int // bytes
-	calls   []*call
+	calls   []*partialToolCall
 	result  Result
 }
 
-// A call is a ToolCall that arrives in pieces.
-type call struct {
+// A partialToolCall is a ToolCall that arrives in pieces.
+type partialToolCall struct {
 	index     int
 	id, name  string
 	arguments []byte
-	mender    mender
+	joiner    utf8Joiner
 }
 
 // A chunk is one event of a stream, or a whole reply.
@@ -171,27 +171,27 @@ type chunk struct {
 }
 
 type delta struct {
-	Content   quoted `json:"content"`
-	Refusal   quoted `json:"refusal"`
-	Reasoning quoted `json:"reasoning"`
-	Thought   quoted `json:"reasoning_content"`
+	Content   rawString `json:"content"`
+	Refusal   rawString `json:"refusal"`
+	Reasoning rawString `json:"reasoning"`
+	Thought   rawString `json:"reasoning_content"`
 	ToolCalls []struct {
 		Index    *int   `json:"index"`
 		ID       string `json:"id"`
 		Function struct {
-			Name      string `json:"name"`
-			Arguments quoted `json:"arguments"`
+			Name      string    `json:"name"`
+			Arguments rawString `json:"arguments"`
 		} `json:"function"`
 	} `json:"tool_calls"`
 }
 
 // read reads a stream, or the whole reply of a server that does not stream.
-func (a *answer) read(ctx context.Context, resp *http.Response) error {
-	most := a.limits.eventBytes()
+func (rr *responseReader) read(ctx context.Context, resp *http.Response) error {
+	most := rr.limits.eventBytes()
 	kind, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type")) // A broken type is none of the two.
 	switch kind {
 	case "text/event-stream":
-		return a.stream(ctx, resp.Body, most)
+		return rr.stream(ctx, resp.Body, most)
 	case "application/json":
 		var whole chunk
 		if err := decode(ctx, resp.Body, most, &whole); err != nil {
@@ -200,13 +200,13 @@ func (a *answer) read(ctx context.Context, resp *http.Response) error {
 		if whole.Error == nil && (len(whole.Choices) == 0 || whole.Choices[0].Message == nil) {
 			return malformed("has no answer")
 		}
-		return a.take(&whole)
+		return rr.addChunk(&whole)
 	}
 	return malformed("is neither a stream of events nor JSON")
 }
 
 // stream reads server-sent events until the last one.
-func (a *answer) stream(ctx context.Context, body io.Reader, most int) error {
+func (rr *responseReader) stream(ctx context.Context, body io.Reader, most int) error {
 	lines := bufio.NewScanner(body)
 	lines.Buffer(make([]byte, firstLineBytes), most)
 	var data []byte
@@ -215,7 +215,7 @@ func (a *answer) stream(ctx context.Context, body io.Reader, most int) error {
 		value, isData := bytes.CutPrefix(line, []byte("data:"))
 		switch value = bytes.TrimSpace(value); {
 		case isData && string(value) == "[DONE]" && len(data) == 0:
-			a.silence.Reset(lingerTime)
+			rr.silence.Reset(lingerTime)
 			_, _ = io.CopyN(io.Discard, body, firstLineBytes) // The answer is complete in any case.
 			return nil
 		case isData && len(data)+len(value) >= most:
@@ -227,59 +227,59 @@ func (a *answer) stream(ctx context.Context, body io.Reader, most int) error {
 			if json.Unmarshal(data, &c) != nil {
 				return malformed("has a piece that is not the JSON of the OpenAI API")
 			}
-			if err := a.take(&c); err != nil {
+			if err := rr.addChunk(&c); err != nil {
 				return err
 			}
 			data = data[:0]
 		}
 	}
 	switch {
-	case a.result.Finish != "": // Only the count of tokens is missing.
+	case rr.result.Finish != "": // Only the count of tokens is missing.
 		return nil
 	case errors.Is(lines.Err(), bufio.ErrTooLong):
 		return malformed("has a piece that is too large")
 	}
-	return ended(ctx, brokenOff())
+	return endCause(ctx, interrupted())
 }
 
-// take adds a chunk to the answer. Only a chunk that adds something ends the silence.
-func (a *answer) take(c *chunk) error {
+// addChunk adds a chunk to the answer. Only a chunk that adds something ends the silence.
+func (rr *responseReader) addChunk(c *chunk) error {
 	if c.Error != nil {
-		return &Failure{Status: http.StatusOK, Passing: true, reason: "it reported an error in its reply"}
+		return &ProviderError{Status: http.StatusOK, Transient: true, reason: "it reported an error in its reply"}
 	}
 	if u := c.Usage; u != nil {
-		a.result.PromptTokens, a.result.CompletionTokens = min(max(u.Prompt, 0), maxTokens), min(max(u.Completion, 0), maxTokens)
+		rr.result.PromptTokens, rr.result.CompletionTokens = min(max(u.Prompt, 0), maxTokens), min(max(u.Completion, 0), maxTokens)
 	}
-	before := a.size + a.thought
+	before := rr.size + rr.thought
 	for _, choice := range c.Choices {
 		if choice.Index != 0 {
 			continue
 		}
 		d := cmp.Or(choice.Message, &choice.Delta)
-		if a.thought += len(d.Reasoning) + len(d.Thought); a.thought > thoughtFactor*a.limits.Bytes {
+		if rr.thought += len(d.Reasoning) + len(d.Thought); rr.thought > thoughtFactor*rr.limits.Bytes {
 			return ErrTooLarge
 		}
-		if err := a.say(a.text.add(d.Content) + a.text.add(d.Refusal)); err != nil {
+		if err := rr.writeText(rr.text.add(d.Content) + rr.text.add(d.Refusal)); err != nil {
 			return err
 		}
-		if err := a.collect(d); err != nil {
+		if err := rr.addToolCalls(d); err != nil {
 			return err
 		}
-		a.result.Finish = cmp.Or(a.result.Finish, choice.Finish)
+		rr.result.Finish = cmp.Or(rr.result.Finish, choice.Finish)
 	}
-	if a.size+a.thought > before {
-		a.silence.Reset(a.limits.Silence)
+	if rr.size+rr.thought > before {
+		rr.silence.Reset(rr.limits.Silence)
 	}
 	return nil
 }
 
-// say writes as much of a text as the limit allows.
-func (a *answer) say(text string) error {
-	fits := entity.Truncate(text, a.limits.Bytes-a.size)
+// writeText writes as much of a text as the limit allows.
+func (rr *responseReader) writeText(text string) error {
+	fits := entity.Truncate(text, rr.limits.Bytes-rr.size)
 	if fits != "" {
-		a.size += len(fits)
-		a.silence.Stop()
-		if err := a.write(fits); err != nil {
+		rr.size += len(fits)
+		rr.silence.Stop()
+		if err := rr.write(fits); err != nil {
 			return err
 		}
 	}
@@ -289,23 +289,23 @@ func (a *answer) say(text string) error {
 	return nil
 }
 
-// collect adds the pieces of calls. A server that does not number them sends each call whole.
-func (a *answer) collect(d *delta) error {
+// addToolCalls adds the pieces of calls. A server that does not number them sends each call whole.
+func (rr *responseReader) addToolCalls(d *delta) error {
 	for _, piece := range d.ToolCalls {
-		index := len(a.calls)
+		index := len(rr.calls)
 		if piece.Index != nil {
 			index = *piece.Index
 		}
-		at := slices.IndexFunc(a.calls, func(c *call) bool { return c.index == index })
+		at := slices.IndexFunc(rr.calls, func(c *partialToolCall) bool { return c.index == index })
 		if at < 0 {
-			at, a.calls = len(a.calls), append(a.calls, &call{index: index})
+			at, rr.calls = len(rr.calls), append(rr.calls, &partialToolCall{index: index})
 		}
-		c := a.calls[at]
-		a.size -= len(c.id) + len(c.name) + len(c.arguments)
+		c := rr.calls[at]
+		rr.size -= len(c.id) + len(c.name) + len(c.arguments)
 		c.id, c.name = cmp.Or(c.id, piece.ID), cmp.Or(c.name, piece.Function.Name)
-		c.arguments = append(c.arguments, c.mender.add(piece.Function.Arguments)...)
-		a.size += len(c.id) + len(c.name) + len(c.arguments)
-		if a.size > a.limits.Bytes || len(a.calls) > maxToolCalls {
+		c.arguments = append(c.arguments, c.joiner.add(piece.Function.Arguments)...)
+		rr.size += len(c.id) + len(c.name) + len(c.arguments)
+		if rr.size > rr.limits.Bytes || len(rr.calls) > maxToolCalls {
 			return ErrTooLarge
 		}
 	}
@@ -313,21 +313,21 @@ func (a *answer) collect(d *delta) error {
 }
 
 // end returns the result of an answer whose reading has ended with err.
-func (a *answer) end(err error) (Result, error) {
+func (rr *responseReader) end(err error) (Result, error) {
 	if err == nil {
-		err = a.say(a.text.rest())
+		err = rr.writeText(rr.text.flush())
 	}
 	r := Result{
-		PromptTokens:     cmp.Or(a.result.PromptTokens, estimate(a.asked)),
-		CompletionTokens: cmp.Or(a.result.CompletionTokens, estimate(a.size+a.thought)),
+		PromptTokens:     cmp.Or(rr.result.PromptTokens, estimate(rr.asked)),
+		CompletionTokens: cmp.Or(rr.result.CompletionTokens, estimate(rr.size+rr.thought)),
 	}
 	if err != nil {
 		return r, err
 	}
-	for i, c := range a.calls {
+	for i, c := range rr.calls {
 		r.ToolCalls = append(r.ToolCalls, ToolCall{cmp.Or(c.id, fmt.Sprint("call_", i)), "function", FunctionCall{c.name, string(c.arguments)}})
 	}
-	switch r.Finish = a.result.Finish; {
+	switch r.Finish = rr.result.Finish; {
 	case r.Finish == FinishLength, r.Finish == FinishFiltered:
 	case len(r.ToolCalls) > 0:
 		r.Finish = FinishTools

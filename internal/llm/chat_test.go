@@ -110,9 +110,9 @@ func hangsUp(after http.HandlerFunc) http.HandlerFunc {
 // sameError compares errors, and checks that nothing of the provider is in them.
 func sameError(t *testing.T, got, want error) {
 	t.Helper()
-	var f, wanted *llm.Failure
+	var f, wanted *llm.ProviderError
 	if errors.As(want, &wanted) && errors.As(got, &f) {
-		if f.Status != wanted.Status || f.Passing != wanted.Passing || f.RetryAfter != wanted.RetryAfter {
+		if f.Status != wanted.Status || f.Transient != wanted.Transient || f.RetryAfter != wanted.RetryAfter {
 			t.Errorf("failure = %#v, want %#v", f, wanted)
 		}
 	} else if !errors.Is(got, want) {
@@ -123,9 +123,9 @@ func sameError(t *testing.T, got, want error) {
 	}
 }
 
-func TestServersThatMisbehave(t *testing.T) {
+func TestChat_MisbehavingServers(t *testing.T) {
 	const jsonType, complaint = "application/json", `{"error":{"message":"` + secret + key + `"}}`
-	brokenOff, malformed := &llm.Failure{Status: 200, Passing: true}, &llm.Failure{Status: 200}
+	brokenOff, malformed := &llm.ProviderError{Status: 200, Transient: true}, &llm.ProviderError{Status: 200}
 	cases := []struct {
 		name   string
 		server http.HandlerFunc
@@ -157,18 +157,18 @@ func TestServersThatMisbehave(t *testing.T) {
 		{"an error in the stream", streams(piece("a") + "data: " + complaint + "\n\n" + done), "a", brokenOff},
 		{"ends in the middle", streams(piece("a")), "a", brokenOff},
 		{"cut in a line", hangsUp(streams(piece("a") + `data: {"choi`)), "a", brokenOff},
-		{"cut before the header", hangsUp(func(http.ResponseWriter, *http.Request) {}), "", &llm.Failure{Passing: true}},
+		{"cut before the header", hangsUp(func(http.ResponseWriter, *http.Request) {}), "", &llm.ProviderError{Transient: true}},
 
 		{"an emoji in two halves", streams(piece(`a\ud83d`) + piece("") + piece(`\ude00b`) + done), "a😀b", nil},
 		{"an emoji in four bytes", streams(piece("a\xf0") + piece("\x9f") + piece("\x98") + piece("\x80b") + done), "a😀b", nil},
 		{"halves that stay alone", streams(piece(`\ud83da\ude00\ud83d`) + piece(`\ud83d\ude00`) + piece("\xf0\x9f") + piece("b") + done), "�a��😀�b", nil},
 		{"half an emoji at the end", streams(piece(`a\ud83d`) + done), "a�", nil},
 
-		{"401", answers(401, jsonType, complaint), "", &llm.Failure{Status: 401}},
-		{"429", answers(429, jsonType, complaint, "Retry-After", "7"), "", &llm.Failure{Status: 429, Passing: true, RetryAfter: 7 * time.Second}},
-		{"429 for ever", answers(429, jsonType, complaint, "Retry-After", "99999999999"), "", &llm.Failure{Status: 429, Passing: true, RetryAfter: time.Hour}},
-		{"500", answers(500, "text/html", secret), "", &llm.Failure{Status: 500, Passing: true}},
-		{"a redirect", answers(307, "text/html", secret, "Location", "/v1/chat/completions"), "", &llm.Failure{Status: 307}},
+		{"401", answers(401, jsonType, complaint), "", &llm.ProviderError{Status: 401}},
+		{"429", answers(429, jsonType, complaint, "Retry-After", "7"), "", &llm.ProviderError{Status: 429, Transient: true, RetryAfter: 7 * time.Second}},
+		{"429 for ever", answers(429, jsonType, complaint, "Retry-After", "99999999999"), "", &llm.ProviderError{Status: 429, Transient: true, RetryAfter: time.Hour}},
+		{"500", answers(500, "text/html", secret), "", &llm.ProviderError{Status: 500, Transient: true}},
+		{"a redirect", answers(307, "text/html", secret, "Location", "/v1/chat/completions"), "", &llm.ProviderError{Status: 307}},
 		{"a page of HTML", answers(200, "text/html", "<h1>"+secret), "", malformed},
 		{"HTML that says it is JSON", answers(200, jsonType, "<h1>"+secret), "", malformed},
 		{"JSON without an answer", answers(200, jsonType, "{}"), "", malformed},
@@ -191,7 +191,7 @@ func TestServersThatMisbehave(t *testing.T) {
 	}
 }
 
-func TestALineOfAGigabyteIsNotRead(t *testing.T) {
+func TestChat_RejectsHugeLine(t *testing.T) {
 	var sent atomic.Int64
 	t.Cleanup(func() { // After the server has ended.
 		if sent.Load() > 64<<20 {
@@ -205,17 +205,17 @@ func TestALineOfAGigabyteIsNotRead(t *testing.T) {
 		}
 	}), llm.Limits{})
 	_, _, err := chat(t, c, question("hello"))
-	sameError(t, err, &llm.Failure{Status: 200})
+	sameError(t, err, &llm.ProviderError{Status: 200})
 }
 
-func TestAnAnswerThatDripsEndsInTime(t *testing.T) {
+func TestChat_SlowStreamTimesOut(t *testing.T) {
 	text, r, err := chat(t, connect(t, &fake.Server{Pace: time.Millisecond}, llm.Limits{Total: time.Second}), question("never stop"))
 	if sameError(t, err, llm.ErrTooLong); !strings.HasPrefix(text, fake.Preface+" 1 2") || r.CompletionTokens == 0 || r.PromptTokens == 0 {
 		t.Errorf("text = %.50q, result = %+v, want the beginning and estimated tokens", text, r)
 	}
 }
 
-func TestASlowReaderIsNotASilentModel(t *testing.T) {
+func TestChat_SlowReaderIsNotIdleTimeout(t *testing.T) {
 	const silence = 500 * time.Millisecond
 	c, first := connect(t, &fake.Server{Pace: time.Millisecond}, llm.Limits{Silence: silence}), true
 	_, err := c.Chat(t.Context(), question("count to 3"), func(string) error {
@@ -228,7 +228,7 @@ func TestASlowReaderIsNotASilentModel(t *testing.T) {
 	sameError(t, err, nil)
 }
 
-func TestTheCallerCanEndAnAnswer(t *testing.T) {
+func TestChat_CallerCanCancel(t *testing.T) {
 	c, enough := connect(t, fake.New(), llm.Limits{}), errors.New("enough")
 	_, err := c.Chat(t.Context(), question("never stop"), func(string) error { return enough })
 	sameError(t, err, enough)
@@ -240,7 +240,7 @@ func TestTheCallerCanEndAnAnswer(t *testing.T) {
 	}
 }
 
-func TestOnlyTheRequestAndTheKeyLeave(t *testing.T) {
+func TestChat_SendsOnlyRequestAndKey(t *testing.T) {
 	s := fake.New()
 	req := llm.Request{MaxTokens: 50, Messages: []llm.Message{
 		{Role: "user", Content: `{"source":1,"from":"Ann","text":"The ferry leaves at nine"}` + "\n" + `{"source":2,"from":"Bob","text":"Bring tea"}`},
@@ -264,7 +264,7 @@ func TestOnlyTheRequestAndTheKeyLeave(t *testing.T) {
 	}
 }
 
-func TestCallsOfToolsArePutTogether(t *testing.T) {
+func TestChat_AssemblesToolCalls(t *testing.T) {
 	req := question(`weather {"city":"Tromsø","days":2} and clock {"zone":"😀"}`)
 	req.Tools = []llm.Tool{{Function: llm.Function{Name: "weather"}}, {Function: llm.Function{Name: "clock"}}, {Function: llm.Function{Name: "other"}}}
 	_, r, err := chat(t, connect(t, fake.New(), llm.Limits{}), req)
@@ -274,11 +274,11 @@ func TestCallsOfToolsArePutTogether(t *testing.T) {
 	}
 }
 
-func TestAThousandAnswersStreamAtOnce(t *testing.T) {
+func TestChat_ThousandConcurrentStreams(t *testing.T) {
 	const streams = 1000
 	var arrived atomic.Int32
 	all := make(chan struct{})
-	c := connect(t, &fake.Server{Forgetful: true, Script: func(_ int, _ http.ResponseWriter, r *http.Request) bool {
+	c := connect(t, &fake.Server{DiscardRequests: true, Script: func(_ int, _ http.ResponseWriter, r *http.Request) bool {
 		if arrived.Add(1) == streams {
 			close(all)
 		}
@@ -300,7 +300,7 @@ func TestAThousandAnswersStreamAtOnce(t *testing.T) {
 	wg.Wait()
 }
 
-func TestAModelReadsNoLettersThatPeopleAndRulesCannotSee(t *testing.T) {
+func TestChat_StripsInvisibleCharacters(t *testing.T) {
 	bodies := make(chan string, 1)
 	c := connect(t, scripted(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // A part fails the test.

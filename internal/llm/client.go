@@ -74,25 +74,25 @@ var (
 	ErrTooLarge = errors.New("the model's answer is too large")
 )
 
-// A Failure is every error of a provider except those of the limits.
-type Failure struct {
+// A ProviderError is every error of a provider except those of the limits.
+type ProviderError struct {
 	Status     int           // of the response; 0: there was none
-	Passing    bool          // another attempt may succeed: 408, 429, 5xx, the network, a stream that breaks off
+	Transient  bool          // another attempt may succeed: 408, 429, 5xx, the network, a stream that breaks off
 	RetryAfter time.Duration // the wait that the server asks for; 0: it did not say
 
 	reason string // our own words
 }
 
-func (f *Failure) Error() string {
-	return "the provider failed: " + cmp.Or(f.reason, "it answered "+strconv.Itoa(f.Status))
+func (e *ProviderError) Error() string {
+	return "the provider failed: " + cmp.Or(e.reason, "it answered "+strconv.Itoa(e.Status))
 }
 
-func brokenOff() *Failure {
-	return &Failure{Status: http.StatusOK, Passing: true, reason: "its reply broke off"}
+func interrupted() *ProviderError {
+	return &ProviderError{Status: http.StatusOK, Transient: true, reason: "its reply broke off"}
 }
 
-func malformed(how string) *Failure {
-	return &Failure{Status: http.StatusOK, reason: "its reply " + how}
+func malformed(how string) *ProviderError {
+	return &ProviderError{Status: http.StatusOK, reason: "its reply " + how}
 }
 
 // A Client calls one model. Any number of goroutines may use it at once; each request has a connection of its own.
@@ -146,7 +146,7 @@ func (c *Client) post(ctx context.Context, path, contentType string, body io.Rea
 func (c *Client) send(ctx context.Context, method, path, contentType string, body io.Reader, size int) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
 	if err != nil {
-		return nil, &Failure{reason: "its URL cannot be used"} // The original error would contain the URL.
+		return nil, &ProviderError{reason: "its URL cannot be used"} // The original error would contain the URL.
 	}
 	req.ContentLength = int64(size)
 	req.Header.Set("Content-Type", contentType)
@@ -158,7 +158,7 @@ func (c *Client) send(ctx context.Context, method, path, contentType string, bod
 	resp, err := c.transport.RoundTrip(req)
 	if err != nil {
 		_, why := outbound.Classify(err)
-		return nil, ended(ctx, &Failure{Passing: true, reason: why.Error()})
+		return nil, endCause(ctx, &ProviderError{Transient: true, reason: why.Error()})
 	}
 	status := resp.StatusCode
 	if status == http.StatusOK {
@@ -166,18 +166,18 @@ func (c *Client) send(ctx context.Context, method, path, contentType string, bod
 	}
 	_ = resp.Body.Close() // Only the connection is lost.
 	passing := status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
-	return nil, &Failure{Status: status, Passing: passing, RetryAfter: outbound.RetryAfter(resp.Header, time.Now(), maxRetryAfter)}
+	return nil, &ProviderError{Status: status, Transient: passing, RetryAfter: outbound.RetryAfter(resp.Header, time.Now(), maxRetryAfter)}
 }
 
-// ended returns why a request has ended: a limit or its caller, or else the failure.
-func ended(ctx context.Context, failure error) error { return cmp.Or(context.Cause(ctx), failure) }
+// endCause returns why a request has ended: a limit or its caller, or else the failure.
+func endCause(ctx context.Context, failure error) error { return cmp.Or(context.Cause(ctx), failure) }
 
 // decode reads a whole reply of at most most bytes.
 func decode(ctx context.Context, body io.Reader, most int, into any) error {
 	text, err := io.ReadAll(io.LimitReader(body, int64(most)+1))
 	switch {
 	case err != nil:
-		return ended(ctx, brokenOff())
+		return endCause(ctx, interrupted())
 	case len(text) > most:
 		return malformed("is too large")
 	case json.Unmarshal(text, into) != nil:

@@ -46,7 +46,7 @@ func (c *Client) Embed(ctx context.Context, req EmbedRequest) (Embeddings, error
 			Tokens int `json:"prompt_tokens"`
 		} `json:"usage"`
 	}
-	if err := c.ask(ctx, "/embeddings", req, len(req.Texts)*maxVectorBytes, &reply); err != nil {
+	if err := c.postJSON(ctx, "/embeddings", req, len(req.Texts)*maxVectorBytes, &reply); err != nil {
 		return Embeddings{}, err
 	}
 	e := Embeddings{make([][]float32, len(req.Texts)), min(max(reply.Usage.Tokens, 0), maxTokens)}
@@ -86,7 +86,7 @@ func (c *Client) Moderate(ctx context.Context, req ModerateRequest) (Moderation,
 			Scores     map[string]float64 `json:"category_scores"`
 		} `json:"results"`
 	}
-	if err := c.ask(ctx, "/moderations", req, maxVerdictBytes, &reply); err != nil {
+	if err := c.postJSON(ctx, "/moderations", req, maxVerdictBytes, &reply); err != nil {
 		return Moderation{}, err
 	}
 	if len(reply.Results) != 1 || reply.Results[0].Flagged == nil {
@@ -96,8 +96,8 @@ func (c *Client) Moderate(ctx context.Context, req ModerateRequest) (Moderation,
 	return Moderation{*r.Flagged, r.Categories, r.Scores}, nil
 }
 
-// ask posts JSON, and decodes a reply of at most most bytes.
-func (c *Client) ask(ctx context.Context, path string, req any, most int, reply any) error {
+// postJSON posts JSON, and decodes a reply of at most most bytes.
+func (c *Client) postJSON(ctx context.Context, path string, req any, most int, reply any) error {
 	body, err := json.Marshal(req)
 	if err != nil {
 		panic(err) // Not possible: the requests have only strings and numbers.

@@ -13,7 +13,7 @@ import (
 	"kith/internal/llm/fake"
 )
 
-func TestEmbeddingsVerdictsAndTranscripts(t *testing.T) {
+func TestClient_EmbedsModeratesAndTranscribes(t *testing.T) {
 	s := fake.New()
 	c := connect(t, s, llm.Limits{})
 	e, err := c.Embed(t.Context(), llm.EmbedRequest{Model: "other", Texts: []string{"red boat", "green tea", "boat, red"}, Dimensions: 16})
@@ -36,8 +36,8 @@ func TestEmbeddingsVerdictsAndTranscripts(t *testing.T) {
 	}
 }
 
-func TestAReplyWithoutWhatWasAskedForIsAFailure(t *testing.T) {
-	malformed := &llm.Failure{Status: 200}
+func TestClient_RejectsIncompleteResponse(t *testing.T) {
+	malformed := &llm.ProviderError{Status: 200}
 	for name, c := range map[string]struct {
 		server http.HandlerFunc
 		err    error
@@ -48,8 +48,8 @@ func TestAReplyWithoutWhatWasAskedForIsAFailure(t *testing.T) {
 		"beyond":     {answers(200, "application/json", `{"data":[{"index":0,"embedding":[1]},{"index":2,"embedding":[1]}]}`), malformed},
 		"HTML":       {answers(200, "text/html", "<h1>"+secret), malformed},
 		"endless":    {streams(`{"text":"`, strings.Repeat("x", 1<<16)), malformed},
-		"cut":        {hangsUp(streams(`{"text":"`)), &llm.Failure{Status: 200, Passing: true}},
-		"503":        {answers(503, "text/html", secret), &llm.Failure{Status: 503, Passing: true}},
+		"cut":        {hangsUp(streams(`{"text":"`)), &llm.ProviderError{Status: 200, Transient: true}},
+		"503":        {answers(503, "text/html", secret), &llm.ProviderError{Status: 503, Transient: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			client := connect(t, scripted(c.server), llm.Limits{})
@@ -63,7 +63,7 @@ func TestAReplyWithoutWhatWasAskedForIsAFailure(t *testing.T) {
 	}
 }
 
-func TestWholeRepliesHaveLimits(t *testing.T) {
+func TestClient_LimitsUnstreamedResponses(t *testing.T) {
 	c := connect(t, scripted(streams("{", "")), llm.Limits{Silence: 50 * time.Millisecond, Total: 50 * time.Millisecond})
 	_, err := c.Moderate(t.Context(), llm.ModerateRequest{Text: "a"})
 	sameError(t, err, llm.ErrSilent)
@@ -75,7 +75,7 @@ func TestWholeRepliesHaveLimits(t *testing.T) {
 	}
 }
 
-func TestAnEndpointIsChecked(t *testing.T) {
+func TestEndpoint_Validate(t *testing.T) {
 	file := func(text string, mode os.FileMode) string {
 		path := filepath.Join(t.TempDir(), "key")
 		if err := os.WriteFile(path, []byte(text), mode); err != nil || os.Chmod(path, mode) != nil {

@@ -10,14 +10,14 @@ import (
 	"unicode/utf8"
 )
 
-// quoted is a string of JSON as it was sent, without its quotes. Package json would replace each half of a character
+// rawString is a string of JSON as it was sent, without its quotes. Package json would replace each half of a character
 // that is split over two pieces.
-type quoted string
+type rawString string
 
-func (q *quoted) UnmarshalJSON(b []byte) error {
+func (s *rawString) UnmarshalJSON(b []byte) error {
 	switch b[0] {
 	case '"':
-		*q = quoted(b[1 : len(b)-1])
+		*s = rawString(b[1 : len(b)-1])
 	case 'n': // null
 	default:
 		return errors.New("not a string")
@@ -25,9 +25,9 @@ func (q *quoted) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// A mender decodes the pieces of a text. It keeps the beginning of a character until its end arrives: some bytes of
+// A utf8Joiner decodes the pieces of a text. It keeps the beginning of a character until its end arrives: some bytes of
 // UTF-8, or the first half of a surrogate pair. What is never completed becomes U+FFFD.
-type mender struct {
+type utf8Joiner struct {
 	held []byte
 	high rune // 0: there is none
 }
@@ -41,67 +41,67 @@ const (
 )
 
 // add returns the characters that are complete with this piece. Package json has checked its escapes.
-func (m *mender) add(piece quoted) string {
+func (j *utf8Joiner) add(piece rawString) string {
 	for s := string(piece); s != ""; {
 		switch {
 		case s[0] != '\\':
-			m.put(s[0])
+			j.put(s[0])
 			s = s[1:]
 		case s[1] != 'u':
-			m.put(escaped[strings.IndexByte(escapes, s[1])])
+			j.put(escaped[strings.IndexByte(escapes, s[1])])
 			s = s[2:]
 		default:
 			unit, _ := strconv.ParseUint(s[2:6], 16, 16) // These are four hexadecimal digits.
-			m.putUnit(rune(unit))
+			j.putUnit(rune(unit))
 			s = s[6:]
 		}
 	}
-	whole := len(m.held)
+	whole := len(j.held)
 	for i := whole - 1; i >= max(whole-utf8.UTFMax+1, 0); i-- {
-		if utf8.RuneStart(m.held[i]) {
-			if !utf8.FullRune(m.held[i:]) {
+		if utf8.RuneStart(j.held[i]) {
+			if !utf8.FullRune(j.held[i:]) {
 				whole = i
 			}
 			break
 		}
 	}
-	text := strings.ToValidUTF8(string(m.held[:whole]), replacement)
-	m.held = append(m.held[:0], m.held[whole:]...)
+	text := strings.ToValidUTF8(string(j.held[:whole]), replacement)
+	j.held = append(j.held[:0], j.held[whole:]...)
 	return text
 }
 
-func (m *mender) put(b byte) {
-	m.dropHalf()
-	m.held = append(m.held, b)
+func (j *utf8Joiner) put(b byte) {
+	j.dropHalf()
+	j.held = append(j.held, b)
 }
 
 // putUnit adds a unit of UTF-16.
-func (m *mender) putUnit(unit rune) {
+func (j *utf8Joiner) putUnit(unit rune) {
 	const firstLow = 0xDC00
-	if pair := utf16.DecodeRune(m.high, unit); pair != utf8.RuneError {
-		m.held, m.high = utf8.AppendRune(m.held, pair), 0
+	if pair := utf16.DecodeRune(j.high, unit); pair != utf8.RuneError {
+		j.held, j.high = utf8.AppendRune(j.held, pair), 0
 		return
 	}
-	m.dropHalf()
+	j.dropHalf()
 	if utf16.IsSurrogate(unit) && unit < firstLow {
-		m.high = unit
+		j.high = unit
 		return
 	}
-	m.held = utf8.AppendRune(m.held, unit) // A second half by itself becomes U+FFFD.
+	j.held = utf8.AppendRune(j.held, unit) // A second half by itself becomes U+FFFD.
 }
 
-func (m *mender) dropHalf() {
-	if m.high != 0 {
-		m.held, m.high = append(m.held, replacement...), 0
+func (j *utf8Joiner) dropHalf() {
+	if j.high != 0 {
+		j.held, j.high = append(j.held, replacement...), 0
 	}
 }
 
-// rest returns what stands for a character that the end of the text has cut.
-func (m *mender) rest() string {
-	if m.high == 0 && len(m.held) == 0 {
+// flush returns what stands for a character that the end of the text has cut.
+func (j *utf8Joiner) flush() string {
+	if j.high == 0 && len(j.held) == 0 {
 		return ""
 	}
-	*m = mender{}
+	*j = utf8Joiner{}
 	return replacement
 }
 
@@ -109,9 +109,9 @@ func (m *mender) rest() string {
 // which begins no escape.
 var hidden = regexp.MustCompile(`(\\\\)|[\x{E0000}-\x{E0FFF}]|(?i:\\udb4[0-3]\\ud[c-f]..)`)
 
-// visible removes Unicode's tags and rare variation selectors from JSON. They can spell any text, which a model reads,
+// stripInvisible removes Unicode's tags and rare variation selectors from JSON. They can spell any text, which a model reads,
 // but neither people nor the rules of the review do.
-func visible(body []byte) []byte {
+func stripInvisible(body []byte) []byte {
 	for _, sign := range []string{"\xf3\xa0", `\ud`, `\uD`} { // The expression is slow, and rarely needed.
 		if bytes.Contains(body, []byte(sign)) {
 			return hidden.ReplaceAll(body, []byte("$1"))

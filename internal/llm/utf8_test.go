@@ -6,16 +6,16 @@ import (
 	"unicode/utf8"
 )
 
-// FuzzPieces checks that a text is valid wherever it is split, and the same as package json makes of the whole.
-func FuzzPieces(f *testing.F) {
+// FuzzUTF8Joiner checks that a text is valid wherever it is split, and the same as package json makes of the whole.
+func FuzzUTF8Joiner(f *testing.F) {
 	f.Add(`a\ud83d`, `\ude00\n\"\/\u00e9`)
 	f.Add("\xe4\xb8", "\x96")
 	f.Add("\xe4", `\ud83d\ud83d`)
 	f.Fuzz(func(t *testing.T, first, second string) {
-		var m mender
+		var m utf8Joiner
 		var got, want string
 		for _, piece := range []string{first, second} {
-			var q quoted
+			var q rawString
 			if json.Unmarshal([]byte(`"`+piece+`"`), &q) != nil {
 				return
 			}
@@ -24,7 +24,7 @@ func FuzzPieces(f *testing.F) {
 				t.Fatalf("piece = %q, want valid UTF-8", text)
 			}
 		}
-		got += m.rest()
+		got += m.flush()
 		if utf8.ValidString(first+second) && json.Unmarshal([]byte(`"`+first+second+`"`), &want) == nil && got != want {
 			t.Errorf("text = %q, want %q", got, want)
 		}

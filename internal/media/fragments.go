@@ -8,10 +8,10 @@ const (
 	hasOffset, hasFirstFlags, haveDurations, haveSizes, haveFlags, haveDelays = 0x1, 0x4, 0x100, 0x200, 0x400, 0x800
 )
 
-// fields are the content of a box. After its end they are 0.
-type fields []byte
+// boxFields are the content of a box. After its end they are 0.
+type boxFields []byte
 
-func (f *fields) next() (n uint32) {
+func (f *boxFields) next() (n uint32) {
 	if len(*f) >= 4 {
 		n, *f = big.Uint32(*f), (*f)[4:]
 	}
@@ -19,41 +19,41 @@ func (f *fields) next() (n uint32) {
 }
 
 // nextIf reads a field that is there only with a flag.
-func (f *fields) nextIf(flag uint32) uint32 {
+func (f *boxFields) nextIf(flag uint32) uint32 {
 	if flag == 0 {
 		return 0
 	}
 	return f.next()
 }
 
-func (w *filmWalk) fieldsOf(b box, limit int64) *fields {
-	f := fields(w.read(b.body, b.end, limit))
+func (p *videoParser) fieldsOf(b box, limit int64) *boxFields {
+	f := boxFields(p.read(b.body, b.end, limit))
 	return &f
 }
 
 // blankFragments blanks the samples that the tracks with metadata have in fragments.
-func (w *filmWalk) blankFragments() {
-	if len(w.metadataTracks) == 0 || len(w.fragments) == 0 {
+func (p *videoParser) blankFragments() {
+	if len(p.metadataTracks) == 0 || len(p.fragments) == 0 {
 		return
 	}
 	isMetadata, sizes := map[uint32]bool{}, map[uint32]uint32{}
-	for _, track := range w.metadataTracks {
-		f := w.fieldsOf(w.find(track, "tkhd"), 24)
+	for _, track := range p.metadataTracks {
+		f := p.fieldsOf(p.find(track, "tkhd"), 24)
 		for range 2 << min(f.next()>>24, 1) { // Its two times, which are twice as long in version 1.
 			f.next()
 		}
 		isMetadata[f.next()] = true
 	}
-	for b := range w.boxes(w.defaults) {
-		if trex := w.read(b.body, b.end, 20); b.name == "trex" && len(trex) == 20 {
+	for b := range p.boxes(p.defaults) {
+		if trex := p.read(b.body, b.end, 20); b.name == "trex" && len(trex) == 20 {
 			sizes[big.Uint32(trex[4:])] = big.Uint32(trex[16:])
 		}
 	}
-	for _, fragment := range w.fragments {
+	for _, fragment := range p.fragments {
 		end := fragment.start
-		for b := range w.boxes(fragment) {
+		for b := range p.boxes(fragment) {
 			if b.name == "traf" {
-				end = w.blankRuns(b, fragment.start, end, isMetadata, sizes)
+				end = p.blankRuns(b, fragment.start, end, isMetadata, sizes)
 			}
 		}
 	}
@@ -61,11 +61,11 @@ func (w *filmWalk) blankFragments() {
 
 // blankRuns goes through the samples of one track in a fragment, and returns where they end. Unless it says otherwise, they
 // begin where those of the track before it end.
-func (w *filmWalk) blankRuns(track box, fragment, base int64, isMetadata map[uint32]bool, sizes map[uint32]uint32) int64 {
-	header := w.fieldsOf(w.find(track, "tfhd"), 32)
+func (p *videoParser) blankRuns(track box, fragment, base int64, isMetadata map[uint32]bool, sizes map[uint32]uint32) int64 {
+	header := p.fieldsOf(p.find(track, "tfhd"), 32)
 	flags, id := header.next(), header.next()
 	if flags&hasBase != 0 {
-		base = int64(min(uint64(header.next())<<32|uint64(header.next()), uint64(w.size)))
+		base = int64(min(uint64(header.next())<<32|uint64(header.next()), uint64(p.size)))
 	} else if flags&baseIsFragment != 0 {
 		base = fragment
 	}
@@ -76,19 +76,19 @@ func (w *filmWalk) blankRuns(track box, fragment, base int64, isMetadata map[uin
 		usual = header.next()
 	}
 	at := base
-	for b := range w.boxes(track) {
+	for b := range p.boxes(track) {
 		if b.name != "trun" {
 			continue
 		}
-		run := w.fieldsOf(b, 16+16*w.mostSamples)
+		run := p.fieldsOf(b, 16+16*p.maxSamples)
 		flags, count := run.next(), run.next()
 		if flags&hasOffset != 0 {
 			at = base + int64(int32(run.next()))
 		}
 		run.nextIf(flags & hasFirstFlags)
-		length := int64(min(runBytes(run, flags, count, usual), uint64(w.size)))
+		length := int64(min(runBytes(run, flags, count, usual), uint64(p.size)))
 		if isMetadata[id] {
-			w.blankMedia(at, at+length)
+			p.blankMedia(at, at+length)
 		}
 		at += length
 	}
@@ -96,7 +96,7 @@ func (w *filmWalk) blankRuns(track box, fragment, base int64, isMetadata map[uin
 }
 
 // runBytes adds up the sizes of the samples of a run.
-func runBytes(run *fields, flags, count, usual uint32) (n uint64) {
+func runBytes(run *boxFields, flags, count, usual uint32) (n uint64) {
 	if flags&haveSizes == 0 {
 		return uint64(count) * uint64(usual)
 	}

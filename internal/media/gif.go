@@ -16,7 +16,7 @@ const (
 	gifApplication = 0xff
 )
 
-func (p *plan) walkGIF(c *cursor) error {
+func (p *parsedImage) parseGIF(c *cursor) error {
 	head := c.next(13)
 	if err := p.setSize(int64(little.Uint16(head[6:])), int64(little.Uint16(head[8:]))); err != nil {
 		return err
@@ -24,7 +24,7 @@ func (p *plan) walkGIF(c *cursor) error {
 	p.decode, p.decoderBytes = gif.Decode, 2*p.pixels() // An interlaced frame is copied once.
 	skipPalette(c, head[10])
 	p.clean.keep(0, c.at)
-	var control pieces // of the next frame: its delay and its transparent colour
+	var control splicedFile // of the next frame: its delay and its transparent colour
 	for {
 		from := c.at
 		kind := c.byte()
@@ -46,7 +46,7 @@ func (p *plan) walkGIF(c *cursor) error {
 			skipBlocks(c)
 			p.clean.join(control)
 			p.clean.keep(from, c.at)
-			control = pieces{}
+			control = splicedFile{}
 		case gifExtension:
 			if err := p.gifExtension(c, &control); err != nil {
 				return err
@@ -58,7 +58,7 @@ func (p *plan) walkGIF(c *cursor) error {
 	}
 }
 
-func (p *plan) gifExtension(c *cursor, control *pieces) error {
+func (p *parsedImage) gifExtension(c *cursor, control *splicedFile) error {
 	from := c.at - 1
 	label := c.byte()
 	first := string(c.next(int(c.byte())))
@@ -67,9 +67,9 @@ func (p *plan) gifExtension(c *cursor, control *pieces) error {
 	}
 	switch length := c.at - from; {
 	case label == gifText: // Browsers do not show it, but the control was meant for it.
-		*control = pieces{}
+		*control = splicedFile{}
 	case label == gifControl && len(first) == 4 && length == 8:
-		*control = pieces{}
+		*control = splicedFile{}
 		control.keep(from, c.at)
 	case label != gifApplication:
 	case (first == "NETSCAPE2.0" || first == "ANIMEXTS1.0") && length == 19: // how often it repeats

@@ -16,8 +16,8 @@ const (
 	MaxPixels = 52_000_000
 	// MaxSide bounds its width and height. Browsers draw no more.
 	MaxSide = 32_767
-	// MaxPictureBytes bounds its file.
-	MaxPictureBytes = 128 << 20
+	// MaxImageBytes bounds its file.
+	MaxImageBytes = 128 << 20
 	// MaxFrames bounds an animation: three minutes at 25 frames a second.
 	MaxFrames = 4500
 	// maxFramePixels bounds all frames together, which a browser decodes: 20 s of full HD.
@@ -40,16 +40,16 @@ const (
 )
 
 var (
-	// ErrNotPicture says that a file is no JPEG, PNG, GIF or WebP, or a broken or truncated one.
-	ErrNotPicture = errors.New("the file is not a picture")
+	// ErrNotImage says that a file is no JPEG, PNG, GIF or WebP, or a broken or truncated one.
+	ErrNotImage = errors.New("the file is not a picture")
 	// ErrTooManyPixels says that showing a picture would take too much memory or time.
 	ErrTooManyPixels = errors.New("the picture is too large")
 	// ErrBusy says that too many pictures are waiting. The same call may succeed later.
 	ErrBusy = errors.New("too many pictures are waiting")
 )
 
-// PictureInfo describes what Cleaner.Picture has written. The thumbnails of an animation show its first frame.
-type PictureInfo struct {
+// ImageInfo describes what Cleaner.Image has written. The thumbnails of an animation show its first frame.
+type ImageInfo struct {
 	// Width and Height are in pixels, as the picture is shown, after its orientation.
 	Width, Height int
 	// The picture, the medium and the small thumbnail follow each other in this order. One that
@@ -63,42 +63,42 @@ type PictureInfo struct {
 	HeldUp time.Duration
 }
 
-// Picture writes to dst the picture in src without its metadata, and then its thumbnails. The same
+// Image writes to dst the picture in src without its metadata, and then its thumbnails. The same
 // src always gives the same bytes. Nothing is written if the picture is refused. An error of src,
-// dst or ctx is returned as such, and never as ErrNotPicture.
-func (c *Cleaner) Picture(ctx context.Context, dst io.Writer, src io.ReaderAt, size int64) (info PictureInfo, err error) {
+// dst or ctx is returned as such, and never as ErrNotImage.
+func (c *Cleaner) Image(ctx context.Context, dst io.Writer, src io.ReaderAt, size int64) (info ImageInfo, err error) {
 	in := &source{ctx: ctx, r: src, size: size}
-	p, err := walk(in)
+	p, err := parseImage(in)
 	if err != nil || in.err != nil {
-		return PictureInfo{}, in.blame(err)
+		return ImageInfo{}, in.classifyError(err)
 	}
 	need := p.decoderBytes + thumbnailMemory(p.size)
 	if need > c.budget() {
-		return PictureInfo{}, fmt.Errorf("%w: it needs %d MiB of memory", ErrTooManyPixels, need>>20)
+		return ImageInfo{}, fmt.Errorf("%w: it needs %d MiB of memory", ErrTooManyPixels, need>>20)
 	}
-	turn, err := c.take(ctx, need, p.isCostly(need, size))
+	turn, err := c.newLease(ctx, need, p.isCostly(need, size))
 	if err != nil {
-		return PictureInfo{}, err
+		return ImageInfo{}, err
 	}
-	defer func() { info.HeldUp = turn.end() }()
-	in.turn = turn
+	defer func() { info.HeldUp = turn.release() }()
+	in.lease = turn
 	first, err := p.firstFrame(in)
 	if err != nil || in.err != nil {
-		return PictureInfo{}, in.blame(err)
+		return ImageInfo{}, in.classifyError(err)
 	}
-	info, thumbnails, err := p.thumbnails(first, in.goesOn)
-	if in.turn = nil; err != nil || in.err != nil {
-		return PictureInfo{}, cmp.Or(in.err, err)
+	info, thumbnails, err := p.thumbnails(first, in.checkpoint)
+	if in.lease = nil; err != nil || in.err != nil {
+		return ImageInfo{}, cmp.Or(in.err, err)
 	}
 	p.clean.add(thumbnails)
 	if _, err := io.Copy(dst, p.clean.reader(in)); err != nil {
-		return PictureInfo{}, fmt.Errorf("write the picture: %w", err)
+		return ImageInfo{}, fmt.Errorf("write the picture: %w", err)
 	}
 	return info, nil
 }
 
-// plan is what the walk through a picture has found.
-type plan struct {
+// parsedImage is what the walk through a picture has found.
+type parsedImage struct {
 	size        image.Point // as stored, before the orientation
 	orientation int         // as in Exif, 1 to 8; 0 if the file has none
 	profile     []byte      // the colour profile, if there is one that thumbnails might take
@@ -107,33 +107,33 @@ type plan struct {
 	segments    int
 	passes      int // over its pixels, if there are several
 
-	clean pieces // the picture without metadata
+	clean splicedFile // the picture without metadata
 	// finish completes clean, if that takes time or memory for which the picture has to wait. It runs before decode.
 	finish func() error
 
 	decode       func(io.Reader) (image.Image, error)
-	decoderBytes int64       // the most that finish and decode allocate
-	still        *pieces     // what decode reads
-	origin       image.Point // where its result is in the picture
-	coarse       bool        // its result has only the average of each 8 × 8 pixels
+	decoderBytes int64        // the most that finish and decode allocate
+	still        *splicedFile // what decode reads
+	origin       image.Point  // where its result is in the picture
+	coarse       bool         // its result has only the average of each 8 × 8 pixels
 }
 
-func walk(in *source) (*plan, error) {
-	if in.size > MaxPictureBytes {
-		return nil, fmt.Errorf("%w: it has more than %d MiB", ErrTooManyPixels, MaxPictureBytes>>20)
+func parseImage(in *source) (*parsedImage, error) {
+	if in.size > MaxImageBytes {
+		return nil, fmt.Errorf("%w: it has more than %d MiB", ErrTooManyPixels, MaxImageBytes>>20)
 	}
-	p := &plan{}
+	p := &parsedImage{}
 	p.still = &p.clean
 	var err error
-	switch pictureType(in.head()) {
+	switch imageType(in.head()) {
 	case "image/jpeg":
-		err = p.walkJPEG(newCursor(in))
+		err = p.parseJPEG(newCursor(in))
 	case "image/png":
-		err = p.walkPNG(newCursor(in))
+		err = p.parsePNG(newCursor(in))
 	case "image/gif":
-		err = p.walkGIF(newCursor(in))
+		err = p.parseGIF(newCursor(in))
 	case "image/webp":
-		err = p.walkWebP(newCursor(in))
+		err = p.parseWebP(newCursor(in))
 	}
 	if err == nil && p.pixels() == 0 {
 		err = errors.New("it has no pixels")
@@ -141,7 +141,7 @@ func walk(in *source) (*plan, error) {
 	return p, err
 }
 
-func (p *plan) setSize(width, height int64) error {
+func (p *parsedImage) setSize(width, height int64) error {
 	switch {
 	case p.pixels() != 0:
 		return errors.New("it has two sizes")
@@ -152,13 +152,13 @@ func (p *plan) setSize(width, height int64) error {
 	return nil
 }
 
-func (p *plan) pixels() int64 { return int64(p.size.X) * int64(p.size.Y) }
+func (p *parsedImage) pixels() int64 { return int64(p.size.X) * int64(p.size.Y) }
 
-func (p *plan) isCostly(memory, fileBytes int64) bool {
+func (p *parsedImage) isCostly(memory, fileBytes int64) bool {
 	return memory > costlyBytes || p.pixels()*int64(p.passes) > costlyPasses || p.pixels() > max(densePixels, pixelsOfByte*fileBytes)
 }
 
-func (p *plan) countFrame(x, y, width, height int64) error {
+func (p *parsedImage) countFrame(x, y, width, height int64) error {
 	if x+width > int64(p.size.X) || y+height > int64(p.size.Y) {
 		return errors.New("a frame is outside of it")
 	}
@@ -169,7 +169,7 @@ func (p *plan) countFrame(x, y, width, height int64) error {
 	return nil
 }
 
-func (p *plan) countSegment() error {
+func (p *parsedImage) countSegment() error {
 	if p.segments++; p.segments > maxSegments {
 		return fmt.Errorf("%w: it has more than %d parts", ErrTooManyPixels, maxSegments)
 	}
@@ -178,7 +178,7 @@ func (p *plan) countSegment() error {
 
 var errLargeProfile = fmt.Errorf("%w: its colour profile has more than %d MiB", ErrTooManyPixels, maxProfileBytes>>20)
 
-func (p *plan) firstFrame(in *source) (first image.Image, err error) {
+func (p *parsedImage) firstFrame(in *source) (first image.Image, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			first, err = nil, fmt.Errorf("its decoder has panicked: %v", r)
@@ -191,7 +191,7 @@ func (p *plan) firstFrame(in *source) (first image.Image, err error) {
 	}
 	file := bufio.NewReaderSize(p.still.reader(in), bufferBytes)
 	if p.passes > 1 {
-		return p.decode(sips{file, in})
+		return p.decode(chunkReader{file, in})
 	}
 	return p.decode(file)
 }
@@ -199,15 +199,15 @@ func (p *plan) firstFrame(in *source) (first image.Image, err error) {
 // sipBytes is less than the shortest pass over a large picture.
 const sipBytes = 32
 
-// sips gives a decoder a few bytes at a time, so that it shares its core between passes that fit into one buffer.
-type sips struct {
+// chunkReader gives a decoder a few bytes at a time, so that it shares its core between passes that fit into one buffer.
+type chunkReader struct {
 	io.Reader
-	of *source
+	source *source
 }
 
-func (s sips) Read(p []byte) (int, error) {
-	if !s.of.goesOn() {
-		return 0, s.of.err
+func (r chunkReader) Read(p []byte) (int, error) {
+	if !r.source.checkpoint() {
+		return 0, r.source.err
 	}
-	return s.Reader.Read(p[:min(len(p), sipBytes)])
+	return r.Reader.Read(p[:min(len(p), sipBytes)])
 }

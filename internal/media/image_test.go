@@ -22,23 +22,23 @@ import (
 	"golang.org/x/image/draw"
 )
 
-// cleaned is the result of a Cleaner, cut into its parts.
-type cleaned struct {
-	PictureInfo
-	picture, medium, small []byte
+// cleanResult is the result of a Cleaner, cut into its parts.
+type cleanResult struct {
+	ImageInfo
+	image, medium, small []byte
 }
 
-func tryClean(t testing.TB, c *Cleaner, file []byte) (cleaned, error) {
+func tryClean(t testing.TB, c *Cleaner, file []byte) (cleanResult, error) {
 	t.Helper()
 	var out bytes.Buffer
-	info, err := c.Picture(t.Context(), &out, bytes.NewReader(file), int64(len(file)))
+	info, err := c.Image(t.Context(), &out, bytes.NewReader(file), int64(len(file)))
 	if want := info.Bytes + info.MediumBytes + info.SmallBytes; int64(out.Len()) != want {
 		t.Errorf("%d bytes were written (%v), want %d", out.Len(), err, want)
 	}
-	return cleaned{info, out.Next(int(info.Bytes)), out.Next(int(info.MediumBytes)), out.Next(int(info.SmallBytes))}, err
+	return cleanResult{info, out.Next(int(info.Bytes)), out.Next(int(info.MediumBytes)), out.Next(int(info.SmallBytes))}, err
 }
 
-func clean(t testing.TB, file []byte) cleaned {
+func clean(t testing.TB, file []byte) cleanResult {
 	t.Helper()
 	got, err := tryClean(t, &Cleaner{}, file)
 	must(t, err)
@@ -70,7 +70,7 @@ func wantQuarters(t *testing.T, m image.Image, width, height int, want [4]color.
 func shown(t *testing.T, file []byte) *image.RGBA {
 	t.Helper()
 	in := &source{ctx: t.Context(), r: bytes.NewReader(file), size: int64(len(file))}
-	p, err := walk(in)
+	p, err := parseImage(in)
 	must(t, err)
 	first, err := p.firstFrame(in)
 	must(t, err)
@@ -85,32 +85,32 @@ func allocated(f func()) int64 {
 	return int64(after.TotalAlloc - before.TotalAlloc)
 }
 
-func TestMetadataGoesAndEveryOtherByteStays(t *testing.T) {
+func TestImage_StripsOnlyMetadata(t *testing.T) {
 	for name, pair := range plainAndDirty(t) {
 		t.Run(name, func(t *testing.T) {
 			plain, got := pair[0], clean(t, pair[1])
-			if !bytes.Equal(got.picture, plain) {
-				t.Errorf("the picture has %d bytes, want the %d that it had before it got metadata", len(got.picture), len(plain))
+			if !bytes.Equal(got.image, plain) {
+				t.Errorf("the picture has %d bytes, want the %d that it had before it got metadata", len(got.image), len(plain))
 			}
-			if bytes.Contains(slices.Concat(got.picture, got.medium, got.small), []byte(canary)) {
+			if bytes.Contains(slices.Concat(got.image, got.medium, got.small), []byte(canary)) {
 				t.Error("metadata is left")
 			}
 			if again := clean(t, plain); !reflect.DeepEqual(again, got) {
-				t.Errorf("without metadata the result is %+v, want %+v", again.PictureInfo, got.PictureInfo)
+				t.Errorf("without metadata the result is %+v, want %+v", again.ImageInfo, got.ImageInfo)
 			}
 			if got.Width != 96 || got.Height != 64 {
-				t.Errorf("info = %+v, want 96 × 64", got.PictureInfo)
+				t.Errorf("info = %+v, want 96 × 64", got.ImageInfo)
 			}
 			colours := upright
 			if name == "transparent.webp" {
 				colours = seeThrough
 			}
-			wantQuarters(t, shown(t, got.picture), 96, 64, colours)
+			wantQuarters(t, shown(t, got.image), 96, 64, colours)
 		})
 	}
 }
 
-func TestTheOrientationStaysAndThumbnailsAreUpright(t *testing.T) {
+func TestImage_KeepsOrientation(t *testing.T) {
 	// By what Exif says of the stored first row and first column.
 	for orientation, want := range map[int][4]color.NRGBA{
 		1: upright,                   // top, left
@@ -129,11 +129,11 @@ func TestTheOrientationStaysAndThumbnailsAreUpright(t *testing.T) {
 				if tall := orientation >= 5 && orientation <= 8; tall != (got.Height > got.Width) {
 					t.Errorf("size = %d × %d, want tall: %t", got.Width, got.Height, tall)
 				}
-				if bytes.Contains(got.picture, minimalExif(orientation)) != (want != upright) || bytes.Contains(got.picture, []byte(canary)) {
+				if bytes.Contains(got.image, minimalExif(orientation)) != (want != upright) || bytes.Contains(got.image, []byte(canary)) {
 					t.Error("the picture must have an orientation if it is turned, and nothing else")
 				}
-				decode(t, got.picture)
-				wantQuarters(t, shown(t, got.picture), got.Width, got.Height, want)
+				decode(t, got.image)
+				wantQuarters(t, shown(t, got.image), got.Width, got.Height, want)
 				if format != "webp" { // That one is too small for thumbnails.
 					size := fit(image.Pt(got.Width, got.Height), SmallSide)
 					wantQuarters(t, decode(t, got.small), size.X, size.Y, want)
@@ -143,7 +143,7 @@ func TestTheOrientationStaysAndThumbnailsAreUpright(t *testing.T) {
 	}
 }
 
-func TestThumbnailsFitAndAreClearlySmaller(t *testing.T) {
+func TestThumbnail_FitsAndIsSmaller(t *testing.T) {
 	grey := image.NewGray16(image.Rect(0, 0, 700, 700))
 	draw.Draw(grey, grey.Rect, quarters(700, 700, [4]color.NRGBA{white, white, white, white}), image.Point{}, draw.Src)
 	for _, c := range []struct {
@@ -166,8 +166,8 @@ func TestThumbnailsFitAndAreClearlySmaller(t *testing.T) {
 					t.Errorf("thumbnail %d has %d bytes, want the size %v", i, len(file), want)
 				case len(file) > 0:
 					wantQuarters(t, decode(t, file), want.X, want.Y, c.colours)
-					if pictureType(file) != c.mime || got.ThumbnailType != c.mime {
-						t.Errorf("type = %s, said to be %s, want %s", pictureType(file), got.ThumbnailType, c.mime)
+					if imageType(file) != c.mime || got.ThumbnailType != c.mime {
+						t.Errorf("type = %s, said to be %s, want %s", imageType(file), got.ThumbnailType, c.mime)
 					}
 				}
 			}
@@ -175,18 +175,18 @@ func TestThumbnailsFitAndAreClearlySmaller(t *testing.T) {
 	}
 	for _, size := range []image.Point{{1, 1}, {MaxSide, 1}, {1, MaxSide}} {
 		if got := clean(t, asPNG(t, quarters(size.X, size.Y, seeThrough))); got.Width != size.X || got.Height != size.Y || len(got.Blur) < 5 || len(got.Blur) > 25 {
-			t.Errorf("%v gives %+v", size, got.PictureInfo)
+			t.Errorf("%v gives %+v", size, got.ImageInfo)
 		}
 	}
 }
 
-func TestManyPixelsInFewBytesGetAThumbnail(t *testing.T) {
+func TestThumbnail_MadeForHighlyCompressedImage(t *testing.T) {
 	if got := clean(t, asPNG(t, image.NewGray(image.Rect(0, 0, 3000, 3000)))); got.MediumBytes == 0 {
-		t.Errorf("%+v: each browser would decode all its pixels", got.PictureInfo)
+		t.Errorf("%+v: each browser would decode all its pixels", got.ImageInfo)
 	}
 }
 
-func TestAFirstFrameKeepsItsPlace(t *testing.T) {
+func TestThumbnail_KeepsFirstFrameOffset(t *testing.T) {
 	wantQuarters(t, shown(t, asGIF(t, image.Rect(48, 32, 96, 64))), 96, 64, [4]color.NRGBA{3: white})
 	moved := patch(sample(t, "animated.webp"), 24, "\xbf\x00\x00\x7f\x00\x00") // to 192 × 128
 	moved = patch(moved, bytes.Index(moved, []byte("ANMF"))+8, "\x30\x00\x00\x20\x00\x00")
@@ -195,9 +195,9 @@ func TestAFirstFrameKeepsItsPlace(t *testing.T) {
 	}
 }
 
-func TestWhatIsDecodedOnlyInBlocksGetsNoThumbnailThatShowsThem(t *testing.T) {
+func TestThumbnail_AvoidsBlockArtifacts(t *testing.T) {
 	for side, want := range map[int]bool{8*SmallSide - 1: false, 8 * SmallSide: true} {
-		p := &plan{size: image.Pt(side, 64), coarse: true, clean: pieces{size: 1 << 20}}
+		p := &parsedImage{size: image.Pt(side, 64), coarse: true, clean: splicedFile{size: 1 << 20}}
 		info, _, err := p.thumbnails(quarters(side, 64, upright), always)
 		if err != nil || info.MediumBytes != 0 || (info.SmallBytes != 0) != want {
 			t.Errorf("%d pixels give %+v (%v), want no medium thumbnail, and a small one: %t", side, info, err, want)
@@ -205,21 +205,21 @@ func TestWhatIsDecodedOnlyInBlocksGetsNoThumbnailThatShowsThem(t *testing.T) {
 	}
 }
 
-func TestLossyWebPIsNotPale(t *testing.T) {
+func TestThumbnail_LossyWebPHasFullRange(t *testing.T) {
 	if got := shown(t, sample(t, "lossy.webp")).RGBAAt(72, 48); min(got.R, got.G, got.B) < 252 {
 		t.Errorf("white = %v", got)
 	}
 }
 
-func TestColourProfilesStayAlsoInThumbnails(t *testing.T) {
+func TestImage_KeepsColourProfiles(t *testing.T) {
 	inJPEG, inPNG := segment(markProfile, profilePrefix+onlyPart+string(profile)), pngProfile(profile)
 	got := clean(t, insert(asJPEG(t, quarters(480, 320, upright)), 2, inJPEG))
-	if !bytes.Contains(got.picture, inJPEG) || !bytes.Contains(got.small, inJPEG) {
+	if !bytes.Contains(got.image, inJPEG) || !bytes.Contains(got.small, inJPEG) {
 		t.Error("a JPEG or its thumbnail has lost the profile")
 	}
 	decode(t, got.small)
 	got = clean(t, insert(asPNG(t, quarters(640, 320, seeThrough)), pngHeadBytes, chunk("iCCP", canary+"\x00\x00"+string(deflate(t, profile)))))
-	if !bytes.Contains(got.picture, inPNG) || !bytes.Contains(got.small, inPNG) || bytes.Contains(got.picture, []byte(canary)) {
+	if !bytes.Contains(got.image, inPNG) || !bytes.Contains(got.small, inPNG) || bytes.Contains(got.image, []byte(canary)) {
 		t.Error("a PNG or its thumbnail has lost the profile, or has kept its name")
 	}
 	decode(t, got.small)
@@ -227,8 +227,8 @@ func TestColourProfilesStayAlsoInThumbnails(t *testing.T) {
 		asWebP(webpHeader(webpHasProfile, 96, 64), riff("ICCP", profile), sample(t, "lossless.webp")[12:]),
 		insert(asGIF(t, screen), 13+12, []byte("\x21\xff\x0bICCRGBG1012\x41"), profile, []byte{0}),
 	} {
-		if !bytes.Equal(clean(t, file).picture, file) {
-			t.Errorf("%s with a profile has changed", pictureType(file))
+		if !bytes.Equal(clean(t, file).image, file) {
+			t.Errorf("%s with a profile has changed", imageType(file))
 		}
 	}
 }
@@ -238,7 +238,7 @@ func pngOfSize(t testing.TB, width, height uint32, depth byte) []byte {
 	return slices.Concat([]byte(pngSignature), pngChunk("IHDR", header), pngChunk("IDAT", deflate(t, make([]byte, 8<<20))), chunk("IEND", ""))
 }
 
-func TestBombsAndLiesAreRefusedCheaply(t *testing.T) {
+func TestImage_RejectsBombsCheaply(t *testing.T) {
 	jpg, png, gif := sample(t, "progressive.jpg"), asPNG(t, quarters(96, 64, upright)), asGIF(t, image.Rect(0, 0, 1, 1))
 	lossless, animated := sample(t, "lossless.webp"), sample(t, "animated.webp")
 	size, scan := bytes.Index(jpg, []byte{0xff, markProgressive})+5, jpg[bytes.LastIndex(jpg, []byte{0xff, markScan}):len(jpg)-2]
@@ -265,7 +265,7 @@ func TestBombsAndLiesAreRefusedCheaply(t *testing.T) {
 			"WebP with a huge canvas":     asWebP(webpHeader(0, 1<<24, 1<<24), lossless[12:]),
 			"WebP of 16,384 × 16,384":     patch(lossless, 21, "\xff\xff\xff\x0f"),
 		},
-		ErrNotPicture: {
+		ErrNotImage: {
 			"nothing":                      nil,
 			"SVG":                          []byte(`<svg xmlns="http://www.w3.org/2000/svg"/>`),
 			"AVIF":                         sample(t, "still.avif"),
@@ -291,22 +291,22 @@ func TestBombsAndLiesAreRefusedCheaply(t *testing.T) {
 			}
 		}
 	}
-	if _, err := new(Cleaner).Picture(t.Context(), io.Discard, bytes.NewReader(jpg), MaxPictureBytes+1); !errors.Is(err, ErrTooManyPixels) {
+	if _, err := new(Cleaner).Image(t.Context(), io.Discard, bytes.NewReader(jpg), MaxImageBytes+1); !errors.Is(err, ErrTooManyPixels) {
 		t.Errorf("a huge file: error = %v, want ErrTooManyPixels", err)
 	}
 }
 
-func TestATruncatedPictureIsNone(t *testing.T) {
+func TestImage_RejectsTruncatedFile(t *testing.T) {
 	for name, pair := range plainAndDirty(t) {
 		for n := len(pair[0]) - 1; n >= 0; n -= 1 + (len(pair[0])-n)/16 {
-			if _, err := tryClean(t, &Cleaner{}, pair[0][:n]); !errors.Is(err, ErrNotPicture) {
+			if _, err := tryClean(t, &Cleaner{}, pair[0][:n]); !errors.Is(err, ErrNotImage) {
 				t.Errorf("%s with %d of %d bytes: error = %v, want ErrNotPicture", name, n, len(pair[0]), err)
 			}
 		}
 	}
 }
 
-func TestAPictureAllocatesNoMoreThanItReserves(t *testing.T) {
+func TestImage_AllocatesWithinReservation(t *testing.T) {
 	deep := image.NewNRGBA64(image.Rect(0, 0, 1500, 900))
 	for name, file := range map[string][]byte{
 		"photo":       insert(asJPEG(t, quarters(2700, 1000, upright)), 2, segment(markExif, exifPrefix+string(exif(6)))),
@@ -317,13 +317,13 @@ func TestAPictureAllocatesNoMoreThanItReserves(t *testing.T) {
 		"progressive": patch(sample(t, "progressive.jpg"), bytes.Index(sample(t, "progressive.jpg"), []byte{0xff, markProgressive})+5, "\x0b\xb8\x0b\xb8"),
 	} {
 		in := &source{ctx: t.Context(), r: bytes.NewReader(file), size: int64(len(file))}
-		p, err := walk(in)
+		p, err := parseImage(in)
 		must(t, err)
 		if used := allocated(func() { _, err = p.firstFrame(in) }); used > p.decoderBytes+1<<20 {
 			t.Errorf("%s: the decoder has allocated %d KiB, want about %d", name, used>>10, p.decoderBytes>>10)
 		}
 		reserved := p.decoderBytes + thumbnailMemory(p.size)
-		used := allocated(func() { _, err = (&Cleaner{MemoryBytes: reserved}).Picture(t.Context(), io.Discard, in.r, in.size) })
+		used := allocated(func() { _, err = (&Cleaner{MemoryBytes: reserved}).Image(t.Context(), io.Discard, in.r, in.size) })
 		if used > reserved || used < reserved/4 || err != nil && name != "progressive" { // That one lies about its size.
 			t.Errorf("%s: %d KiB were allocated (%v), want up to the %d that were reserved", name, used>>10, err, reserved>>10)
 		}
@@ -343,13 +343,13 @@ func (r readerAt) ReadAt(p []byte, at int64) (int, error) {
 	return bytes.NewReader(r.file).ReadAt(p, at)
 }
 
-func TestAFailingDiskOrAnEndedContextIsNotBlamedOnThePicture(t *testing.T) {
+func TestImage_ReportsIOAndContextErrors(t *testing.T) {
 	for name, pair := range plainAndDirty(t) {
 		for _, want := range []error{syscall.EIO, context.Canceled} {
 			for good := 0; ; good++ {
 				ctx, cancel := context.WithCancel(t.Context())
 				reads := 0
-				_, err := new(Cleaner).Picture(ctx, io.Discard, readerAt{pair[1], func() error {
+				_, err := new(Cleaner).Image(ctx, io.Discard, readerAt{pair[1], func() error {
 					if reads++; reads != good+1 {
 						return nil
 					}
@@ -360,7 +360,7 @@ func TestAFailingDiskOrAnEndedContextIsNotBlamedOnThePicture(t *testing.T) {
 					must(t, err)
 					break
 				}
-				if !errors.Is(err, want) || errors.Is(err, ErrNotPicture) {
+				if !errors.Is(err, want) || errors.Is(err, ErrNotImage) {
 					t.Errorf("%s after %d reads: error = %v, want %v", name, good, err, want)
 				}
 			}
@@ -368,8 +368,8 @@ func TestAFailingDiskOrAnEndedContextIsNotBlamedOnThePicture(t *testing.T) {
 	}
 }
 
-func TestAPanicOfADecoderIsAnError(t *testing.T) {
-	p := &plan{still: &pieces{}, decode: func(io.Reader) (image.Image, error) { panic("index out of range") }}
+func TestImage_RecoversDecoderPanic(t *testing.T) {
+	p := &parsedImage{still: &splicedFile{}, decode: func(io.Reader) (image.Image, error) { panic("index out of range") }}
 	if _, err := p.firstFrame(&source{}); err == nil {
 		t.Error("there is no error")
 	}
@@ -387,7 +387,7 @@ func (g gate) Write([]byte) (int, error) {
 	return 0, syscall.ENOSPC
 }
 
-func TestPicturesWaitForCoresAndMemoryButNotForEver(t *testing.T) {
+func TestScheduler_BoundsWaitForResources(t *testing.T) {
 	file := sample(t, "lossy.webp")
 	for name, c := range map[string]*Cleaner{"cores": {Cores: 2}, "memory": {Cores: 5, MemoryBytes: 10 << 20}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -396,7 +396,7 @@ func TestPicturesWaitForCoresAndMemoryButNotForEver(t *testing.T) {
 			var all sync.WaitGroup
 			for range count {
 				all.Go(func() {
-					_, err := c.Picture(t.Context(), g, bytes.NewReader(file), int64(len(file)))
+					_, err := c.Image(t.Context(), g, bytes.NewReader(file), int64(len(file)))
 					results <- err
 				})
 				synctest.Wait()
@@ -419,7 +419,7 @@ func TestPicturesWaitForCoresAndMemoryButNotForEver(t *testing.T) {
 	}
 }
 
-func FuzzPicture(f *testing.F) {
+func FuzzImage(f *testing.F) {
 	for _, pair := range plainAndDirty(f) {
 		f.Add(pair[0])
 		f.Add(pair[1])
@@ -429,19 +429,19 @@ func FuzzPicture(f *testing.F) {
 	f.Fuzz(func(t *testing.T, file []byte) {
 		got, err := tryClean(t, c, file)
 		if err != nil {
-			if !errors.Is(err, ErrNotPicture) && !errors.Is(err, ErrTooManyPixels) {
+			if !errors.Is(err, ErrNotImage) && !errors.Is(err, ErrTooManyPixels) {
 				t.Errorf("error = %v, want a refusal", err)
 			}
 			return
 		}
-		if again, err := tryClean(t, c, got.picture); err != nil || !reflect.DeepEqual(again, got) {
-			t.Errorf("cleaned again it is %+v (%v), want %+v", again.PictureInfo, err, got.PictureInfo)
+		if again, err := tryClean(t, c, got.image); err != nil || !reflect.DeepEqual(again, got) {
+			t.Errorf("cleaned again it is %+v (%v), want %+v", again.ImageInfo, err, got.ImageInfo)
 		}
 	})
 }
 
-// BenchmarkPicture cleans a photo of 12 megapixels that is turned, and a screenshot of a phone.
-func BenchmarkPicture(b *testing.B) {
+// BenchmarkImage cleans a photo of 12 megapixels that is turned, and a screenshot of a phone.
+func BenchmarkImage(b *testing.B) {
 	for name, file := range map[string][]byte{
 		"photo":      insert(asJPEG(b, quarters(4032, 3024, upright)), 2, segment(markExif, exifPrefix+string(exif(6)))),
 		"screenshot": asPNG(b, quarters(1170, 2532, upright)),
@@ -450,7 +450,7 @@ func BenchmarkPicture(b *testing.B) {
 			b.SetBytes(int64(len(file)))
 			start := processorTime(b)
 			for b.Loop() {
-				_, err := new(Cleaner).Picture(b.Context(), io.Discard, bytes.NewReader(file), int64(len(file)))
+				_, err := new(Cleaner).Image(b.Context(), io.Discard, bytes.NewReader(file), int64(len(file)))
 				must(b, err)
 			}
 			b.ReportMetric(float64((processorTime(b)-start).Milliseconds())/float64(b.N), "cpu-ms/op")
@@ -484,16 +484,16 @@ func processorTime(b *testing.B) time.Duration {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-func TestAUsualPictureWaitsForOneCostlyPictureAtMost(t *testing.T) {
+func TestScheduler_OrdinaryImageWaitsForOneCostlyImage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, order := &Cleaner{Cores: 1}, make(chan bool, 11)
 		for i := range cap(order) {
 			go func() {
-				turn, err := c.take(t.Context(), 1, i < 10)
+				turn, err := c.newLease(t.Context(), 1, i < 10)
 				must(t, err)
 				order <- i < 10
 				time.Sleep(time.Second)
-				turn.end()
+				turn.release()
 			}()
 			synctest.Wait()
 		}
@@ -504,7 +504,7 @@ func TestAUsualPictureWaitsForOneCostlyPictureAtMost(t *testing.T) {
 	})
 }
 
-func TestAPictureThatWaitsHasNoProfileInMemory(t *testing.T) {
+func TestScheduler_WaitingImageHoldsNoProfile(t *testing.T) {
 	large := make([]byte, maxProfileBytes)
 	for _, file := range [][]byte{
 		insert(asPNG(t, quarters(96, 64, upright)), pngHeadBytes, chunk("iCCP", "a\x00\x00"+string(deflate(t, large)))),
@@ -512,15 +512,15 @@ func TestAPictureThatWaitsHasNoProfileInMemory(t *testing.T) {
 	} {
 		var err error
 		in := &source{ctx: t.Context(), r: bytes.NewReader(file), size: int64(len(file))}
-		if used := allocated(func() { _, err = walk(in) }); used > 256<<10 || err != nil {
-			t.Errorf("%s: %d KiB were allocated before its turn (%v), want only buffers", pictureType(file), used>>10, err)
+		if used := allocated(func() { _, err = parseImage(in) }); used > 256<<10 || err != nil {
+			t.Errorf("%s: %d KiB were allocated before its turn (%v), want only buffers", imageType(file), used>>10, err)
 		}
 		clean(t, file)
 	}
 }
 
 // 128 MiB is what a server with 512 MiB has for pictures.
-func TestASmallServerTakesUsualPhotos(t *testing.T) {
+func TestScheduler_SmallServerAcceptsOrdinaryPhotos(t *testing.T) {
 	for long := MediumSide; long <= 4096; long += 32 {
 		for _, size := range []image.Point{{long, long}, {long, long * 3 / 4}, {long * 9 / 16, long}} {
 			if need := int64(size.X*size.Y)*3/2 + thumbnailMemory(size); need > 128<<20 {

@@ -36,19 +36,19 @@ const (
 	onlyPart      = "\x01\x01" // part 1 of 1
 )
 
-// jpegWalk is the state of a walk through a JPEG.
-type jpegWalk struct {
-	*plan
+// jpegParser is the state of a walk through a JPEG.
+type jpegParser struct {
+	*parsedImage
 	jfif         []byte
-	body         pieces
+	body         splicedFile
 	profileBytes int
 	ycc          bool   // the decoder returns its planes as they are
 	restarts     bool   // scans have restart markers
 	fine         []byte // the ids of the components with more than one block in a unit
 }
 
-func (p *plan) walkJPEG(c *cursor) error {
-	w := jpegWalk{plan: p, ycc: true}
+func (p *parsedImage) parseJPEG(c *cursor) error {
+	w := jpegParser{parsedImage: p, ycc: true}
 	c.skip(2)
 	for marker := nextMarker(c); marker != markEnd; {
 		from := c.at - 2
@@ -76,13 +76,13 @@ func (p *plan) walkJPEG(c *cursor) error {
 }
 
 // file returns a JPEG of what has been kept so far.
-func (w *jpegWalk) file() (f pieces) {
+func (p *jpegParser) file() (f splicedFile) {
 	f.add([]byte{0xff, markStart})
-	f.add(w.jfif)
-	if w.orientation > 1 {
-		f.add(jpegSegment(markExif, []byte(exifPrefix), minimalExif(w.orientation)))
+	f.add(p.jfif)
+	if p.orientation > 1 {
+		f.add(jpegSegment(markExif, []byte(exifPrefix), minimalExif(p.orientation)))
 	}
-	f.join(w.body)
+	f.join(p.body)
 	f.add([]byte{0xff, markEnd})
 	return f
 }
@@ -103,51 +103,51 @@ func nextMarker(c *cursor) byte {
 }
 
 // segment judges one segment, which is between from and to in the file.
-func (w *jpegWalk) segment(marker byte, data []byte, from, to int64) error {
+func (p *jpegParser) segment(marker byte, data []byte, from, to int64) error {
 	switch {
 	case marker == markBaseline || marker == markExtended || marker == markProgressive:
-		w.body.keep(from, to)
-		return w.frame(data, marker == markProgressive)
+		p.body.keep(from, to)
+		return p.frame(data, marker == markProgressive)
 	case marker == markScan:
-		if w.passes++; w.passes > maxScans {
+		if p.passes++; p.passes > maxScans {
 			return fmt.Errorf("%w: it has more than %d scans", ErrTooManyPixels, maxScans)
 		}
 		// The decoder of Go 1.26 miscounts the restarts in a scan of only such a component. So it
 		// gets the scans before that one, which have the average of each block.
-		if w.restarts && !w.coarse && len(data) > 1 && data[0] == 1 && slices.Contains(w.fine, data[1]) {
-			still := w.file()
-			w.still, w.coarse = &still, true
+		if p.restarts && !p.coarse && len(data) > 1 && data[0] == 1 && slices.Contains(p.fine, data[1]) {
+			still := p.file()
+			p.still, p.coarse = &still, true
 		}
-		w.body.keep(from, to)
+		p.body.keep(from, to)
 	case marker == markInterval:
-		w.restarts = !hasAt(data, 0, "\x00\x00")
-		w.body.keep(from, to)
+		p.restarts = !hasAt(data, 0, "\x00\x00")
+		p.body.keep(from, to)
 	case marker == markHuffman || marker == markQuantizers:
-		w.body.keep(from, to)
+		p.body.keep(from, to)
 	case marker != markComment && (marker < markJFIF || marker > markLastApp):
 		return fmt.Errorf("it has the marker %#x, which browsers do not know", marker)
-	case w.passes > 0: // Browsers have decided how to show it by now.
+	case p.passes > 0: // Browsers have decided how to show it by now.
 	case marker == markJFIF && hasAt(data, 0, "JFIF\x00") && len(data) >= 12:
-		w.jfif = jpegSegment(markJFIF, data[:12], []byte{0, 0}) // Its thumbnail has 0 × 0 pixels.
-	case marker == markExif && hasAt(data, 0, exifPrefix) && w.orientation == 0:
-		w.orientation = readOrientation(data)
+		p.jfif = jpegSegment(markJFIF, data[:12], []byte{0, 0}) // Its thumbnail has 0 × 0 pixels.
+	case marker == markExif && hasAt(data, 0, exifPrefix) && p.orientation == 0:
+		p.orientation = readOrientation(data)
 	case marker == markProfile && hasAt(data, 0, profilePrefix):
-		if w.profileBytes += len(data); w.profileBytes > maxProfileBytes {
+		if p.profileBytes += len(data); p.profileBytes > maxProfileBytes {
 			return errLargeProfile
 		}
 		if whole, ok := bytes.CutPrefix(data, []byte(profilePrefix+onlyPart)); ok {
-			w.profile = bytes.Clone(whole)
+			p.profile = bytes.Clone(whole)
 		}
-		w.body.keep(from, to)
+		p.body.keep(from, to)
 	case marker == markAdobe && hasAt(data, 0, "Adobe") && len(data) >= 12:
-		w.ycc = w.ycc && data[11] != 0 // It says what the components mean.
-		w.body.add(jpegSegment(markAdobe, data[:12]))
+		p.ycc = p.ycc && data[11] != 0 // It says what the components mean.
+		p.body.add(jpegSegment(markAdobe, data[:12]))
 	}
 	return nil
 }
 
 // frame reads the size of the picture and of its components.
-func (w *jpegWalk) frame(data []byte, progressive bool) error {
+func (p *jpegParser) frame(data []byte, progressive bool) error {
 	if len(data) < 9 || len(data) != 6+3*int(data[5]) {
 		return errors.New("its header has a wrong length")
 	}
@@ -159,16 +159,16 @@ func (w *jpegWalk) frame(data []byte, progressive bool) error {
 	across, down := 8*max(1, int64(data[7]>>4)), 8*max(1, int64(data[7]&15))
 	units := (width/across + 1) * (height/down + 1)
 	for component := range slices.Chunk(data[6:], 3) {
-		w.decoderBytes += units * 64 * int64(component[1]>>4) * int64(component[1]&15)
+		p.decoderBytes += units * 64 * int64(component[1]>>4) * int64(component[1]&15)
 		if component[1] != 0x11 && data[5] > 1 {
-			w.fine = append(w.fine, component[0])
+			p.fine = append(p.fine, component[0])
 		}
 	}
 	if progressive {
-		w.decoderBytes *= 5 // It also keeps an int32 for each sample.
+		p.decoderBytes *= 5 // It also keeps an int32 for each sample.
 	}
-	w.ycc = w.ycc && data[5] != 4 && data[6] != 'R'
-	return w.setSize(width, height)
+	p.ycc = p.ycc && data[5] != 4 && data[6] != 'R'
+	return p.setSize(width, height)
 }
 
 func jpegSegment(marker byte, parts ...[]byte) []byte {

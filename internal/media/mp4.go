@@ -101,5 +101,5 @@ func (m *mp4) read(from, end, limit int64) []byte {
 }
 
 func (m *mp4) refuse(reason string) {
-	m.err = cmp.Or(m.err, fmt.Errorf("%w: %s", ErrNotFilm, reason))
+	m.err = cmp.Or(m.err, fmt.Errorf("%w: %s", ErrNotVideo, reason))
 }

@@ -20,16 +20,16 @@ const (
 
 // pngChunks lists the chunks that are kept as they are, with the most bytes that each can need.
 var pngChunks = map[string]int64{
-	"PLTE": 768, "tRNS": 256, "IDAT": MaxPictureBytes, "IEND": 0, // pixels
+	"PLTE": 768, "tRNS": 256, "IDAT": MaxImageBytes, "IEND": 0, // pixels
 	"gAMA": 4, "cHRM": 32, "sRGB": 1, "sBIT": 4, "cICP": 4, "mDCV": 24, "cLLI": 8, "bKGD": 6, "pHYs": 9, // colours and shape
-	"acTL": 8, "fcTL": 26, "fdAT": MaxPictureBytes, // animation
+	"acTL": 8, "fcTL": 26, "fdAT": MaxImageBytes, // animation
 }
 
-func (p *plan) walkPNG(c *cursor) error {
+func (p *parsedImage) parsePNG(c *cursor) error {
 	if err := p.pngHeader(c.next(pngHeadBytes)); err != nil {
 		return err
 	}
-	var body pieces
+	var body splicedFile
 	var profileFrom, profileTo int64
 	for name := ""; name != "IEND"; {
 		from := c.at
@@ -73,7 +73,7 @@ func (p *plan) walkPNG(c *cursor) error {
 	return nil
 }
 
-func (p *plan) pngHeader(head []byte) error {
+func (p *parsedImage) pngHeader(head []byte) error {
 	if !hasAt(head, 8, "\x00\x00\x00\x0dIHDR") {
 		return errors.New("it has no header")
 	}
@@ -94,7 +94,7 @@ func (p *plan) pngHeader(head []byte) error {
 	return nil
 }
 
-func (p *plan) pngFrame(control []byte) error {
+func (p *parsedImage) pngFrame(control []byte) error {
 	if len(control) < 26 {
 		return errors.New("a frame has no header")
 	}
@@ -104,7 +104,7 @@ func (p *plan) pngFrame(control []byte) error {
 
 // repackProfile adds the profile in a chunk iCCP to the clean picture, unless it is broken: browsers show such
 // a picture without it. A few KiB can unpack to maxProfileBytes, so they are never in memory at once.
-func (p *plan) repackProfile(chunk *io.SectionReader) error {
+func (p *parsedImage) repackProfile(chunk *io.SectionReader) error {
 	const mostNameBytes = 79
 	name, _, _ := bytes.Cut(readUpTo(chunk, 0, chunk.Size(), mostNameBytes+2), []byte{0, 0}) // It is dropped.
 	r, err := zlib.NewReader(io.NewSectionReader(chunk, int64(len(name))+2, chunk.Size()))

@@ -5,8 +5,8 @@ import (
 	"math"
 )
 
-// A blend says of which pixels in a line one scaled pixel is made.
-type blend struct {
+// A filterWeights says of which pixels in a line one scaled pixel is made.
+type filterWeights struct {
 	first   int
 	weights []float32 // of the pixels from the first on; their sum is 1
 }
@@ -16,19 +16,19 @@ type blend struct {
 // several times as long (BenchmarkShrink).
 func scale(m *image.RGBA, size image.Point) *image.RGBA {
 	out := image.NewRGBA(image.Rectangle{Max: size})
-	columns, mixed := blends(m.Rect.Dx(), size.X), make([]float32, 4*m.Rect.Dx())
-	for y, rows := range blends(m.Rect.Dy(), size.Y) {
+	columns, mixed := weightsFor(m.Rect.Dx(), size.X), make([]float32, 4*m.Rect.Dx())
+	for y, rows := range weightsFor(m.Rect.Dy(), size.Y) {
 		mixRows(mixed, m, rows)
-		narrow(out.Pix[y*out.Stride:], mixed, columns)
+		scaleRow(out.Pix[y*out.Stride:], mixed, columns)
 	}
 	return out
 }
 
-// blends returns a blend for each pixel of a line that is scaled from one length to another.
-func blends(from, to int) []blend {
+// weightsFor returns a blend for each pixel of a line that is scaled from one length to another.
+func weightsFor(from, to int) []filterWeights {
 	ratio := float64(from) / float64(to)
 	width := max(1, ratio) // The filter reaches two such widths to each side.
-	all, room := make([]blend, to), make([]float32, 0, to*(int(4*width)+1))
+	all, room := make([]filterWeights, to), make([]float32, 0, to*(int(4*width)+1))
 	for i := range all {
 		centre, begin, sum := (float64(i)+0.5)*ratio-0.5, len(room), float32(0)
 		first := max(0, int(math.Floor(centre-2*width))+1)
@@ -36,7 +36,7 @@ func blends(from, to int) []blend {
 			weight := catmullRom(math.Abs(float64(at)-centre) / width)
 			room, sum = append(room, weight), sum+weight
 		}
-		all[i] = blend{first, room[begin:]}
+		all[i] = filterWeights{first, room[begin:]}
 		for j := range all[i].weights {
 			all[i].weights[j] /= sum
 		}
@@ -53,7 +53,7 @@ func catmullRom(d float64) float32 {
 }
 
 // mixRows sets mixed to the weighted sum of some rows.
-func mixRows(mixed []float32, m *image.RGBA, rows blend) {
+func mixRows(mixed []float32, m *image.RGBA, rows filterWeights) {
 	clear(mixed)
 	for i, weight := range rows.weights {
 		var weighted [256]float32 // Looking a byte up is faster than converting it.
@@ -66,8 +66,8 @@ func mixRows(mixed []float32, m *image.RGBA, rows blend) {
 	}
 }
 
-// narrow writes a pixel for each blend of a row.
-func narrow(out []byte, row []float32, columns []blend) {
+// scaleRow writes a pixel for each blend of a row.
+func scaleRow(out []byte, row []float32, columns []filterWeights) {
 	for x, column := range columns {
 		var r, g, b, a float32
 		for i, weight := range column.weights {

@@ -9,7 +9,7 @@ import (
 )
 
 // Noise has the sharpest edges, at which the filter overshoots.
-func TestScalingGivesThePixelsOfTheScalerOfXImage(t *testing.T) {
+func TestScale_MatchesXImage(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for _, c := range [][2]image.Point{
 		{{205, 154}, {128, 96}}, {{129, 255}, {65, 128}}, {{255, 1}, {128, 1}}, {{2, 200}, {1, 128}}, {{129, 7}, {128, 7}}, {{5, 1}, {4, 2}}, {{1, 1}, {1, 1}},

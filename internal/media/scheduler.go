@@ -48,9 +48,9 @@ type Cleaner struct {
 	heldUp time.Time // Until when it counts that these were held up.
 }
 
-// A turn is what one file has of a Cleaner.
-type turn struct {
-	of      *Cleaner
+// A lease is what one file has of a Cleaner.
+type lease struct {
+	cleaner *Cleaner
 	large   bool    // It leaves no memory for the largest picture that is not costly.
 	patient bool    // It is never given up: the time of a film is mostly that of the disk.
 	claims  []claim // The core is the last, so whoever has one waits for nothing else.
@@ -64,15 +64,15 @@ type claim struct {
 	n  int64
 }
 
-// take waits for memory and for a core. Of costly files only one at a time may wait for those, so that a
+// newLease waits for memory and for a core. Of costly files only one at a time may wait for those, so that a
 // usual one waits for no more than that, however many people send them.
-func (c *Cleaner) take(ctx context.Context, memory int64, costly bool) (*turn, error) {
+func (c *Cleaner) newLease(ctx context.Context, memory int64, costly bool) (*lease, error) {
 	c.once.Do(func() {
 		c.cores = semaphore.NewWeighted(int64(cmp.Or(c.Cores, max(1, runtime.GOMAXPROCS(0)/2))))
 		c.memory, c.costly = semaphore.NewWeighted(c.budget()), semaphore.NewWeighted(1)
 		c.spare = semaphore.NewWeighted(c.budget() / sparePart)
 	})
-	t, claims := &turn{of: c, large: memory > c.budget()-costlyBytes}, []claim{{c.memory, memory}, {c.cores, 1}}
+	t, claims := &lease{cleaner: c, large: memory > c.budget()-costlyBytes}, []claim{{c.memory, memory}, {c.cores, 1}}
 	if costly {
 		claims = append([]claim{{c.costly, 1}}, claims...)
 	} else if memory <= c.budget()/sparePart {
@@ -92,7 +92,7 @@ func (c *Cleaner) take(ctx context.Context, memory int64, costly bool) (*turn, e
 			c.short.Add(-1)
 		}
 		if err != nil {
-			t.end()
+			t.release()
 			return nil, err
 		}
 		t.claims = claims[:len(t.claims)+1]
@@ -119,31 +119,31 @@ func (c *Cleaner) acquire(ctx context.Context, s *semaphore.Weighted, n int64) e
 	return nil
 }
 
-// share goes to the end of the queue for a core, if a slice is over. Only end may follow an error.
-func (t *turn) share(ctx context.Context) error {
-	if time.Since(t.since) < slice {
+// yield goes to the end of the queue for a core, if a slice is over. Only end may follow an error.
+func (l *lease) yield(ctx context.Context) error {
+	if time.Since(l.since) < slice {
 		return nil
 	}
-	if t.worked += time.Since(t.since); t.worked > maxWork && !t.patient {
+	if l.worked += time.Since(l.since); l.worked > maxWork && !l.patient {
 		return fmt.Errorf("%w: it takes more than %v to decode", ErrTooManyPixels, maxWork)
 	}
-	switch costly := t.of.costly; {
-	case t.patient:
-	case t.large && t.of.short.Load() > 0 && (t.worked > usualWork || !t.of.mayHoldUp()): // It gives way, and can be tried again.
+	switch costly := l.cleaner.costly; {
+	case l.patient:
+	case l.large && l.cleaner.short.Load() > 0 && (l.worked > usualWork || !l.cleaner.mayHoldUp()): // It gives way, and can be tried again.
 		return ErrBusy
-	case t.worked <= usualWork, t.claims[0].of == costly:
+	case l.worked <= usualWork, l.claims[0].of == costly:
 	case costly.TryAcquire(1): // It must not wait, for it has memory.
-		t.claims = append([]claim{{costly, 1}}, t.claims...)
+		l.claims = append([]claim{{costly, 1}}, l.claims...)
 	default:
 		return ErrBusy
 	}
-	last := len(t.claims) - 1
-	t.leaveCore()
-	if err := t.claims[last].of.Acquire(ctx, 1); err != nil {
-		t.claims = t.claims[:last]
+	last := len(l.claims) - 1
+	l.releaseCore()
+	if err := l.claims[last].of.Acquire(ctx, 1); err != nil {
+		l.claims = l.claims[:last]
 		return err
 	}
-	t.since = time.Now()
+	l.since = time.Now()
 	return nil
 }
 
@@ -159,25 +159,25 @@ func (c *Cleaner) mayHoldUp() bool {
 	return true
 }
 
-// end gives all back. Some work cannot be sliced: end returns how long that has kept others waiting, and the next costly file waits as long.
-func (t *turn) end() (heldUp time.Duration) {
-	for _, one := range slices.Backward(t.claims) {
+// release gives all back. Some work cannot be sliced: end returns how long that has kept others waiting, and the next costly file waits as long.
+func (l *lease) release() (heldUp time.Duration) {
+	for _, one := range slices.Backward(l.claims) {
 		switch {
-		case one.of == t.of.cores:
-			t.leaveCore()
-		case one.of == t.of.costly && t.heldUp > 0:
-			time.AfterFunc(min(t.heldUp, maxWork), func() { one.of.Release(one.n) })
+		case one.of == l.cleaner.cores:
+			l.releaseCore()
+		case one.of == l.cleaner.costly && l.heldUp > 0:
+			time.AfterFunc(min(l.heldUp, maxWork), func() { one.of.Release(one.n) })
 		default:
 			one.of.Release(one.n)
 		}
 	}
-	return t.heldUp
+	return l.heldUp
 }
 
-func (t *turn) leaveCore() {
-	t.of.cores.Release(1)
-	if kept := time.Since(t.since); kept > longSlice && t.of.isFull() {
-		t.heldUp += kept
+func (l *lease) releaseCore() {
+	l.cleaner.cores.Release(1)
+	if kept := time.Since(l.since); kept > longSlice && l.cleaner.isFull() {
+		l.heldUp += kept
 	}
 }
 

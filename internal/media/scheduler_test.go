@@ -13,14 +13,14 @@ import (
 )
 
 // Such a file costs its sender nothing, so a few accounts could keep the queue of photos full.
-func TestAFewBytesWithManyPixelsWaitWithTheCostlyPictures(t *testing.T) {
+func TestScheduler_HighlyCompressedImageIsCostly(t *testing.T) {
 	file := asPNG(t, image.NewGray(image.Rect(0, 0, 1500, 1500)))
 	synctest.Test(t, func(t *testing.T) {
 		c := &Cleaner{Cores: 2}
-		turn, err := c.take(t.Context(), 1, true)
+		turn, err := c.newLease(t.Context(), 1, true)
 		must(t, err)
-		defer turn.end()
-		if _, err := c.Picture(t.Context(), io.Discard, bytes.NewReader(file), int64(len(file))); !errors.Is(err, ErrBusy) {
+		defer turn.release()
+		if _, err := c.Image(t.Context(), io.Discard, bytes.NewReader(file), int64(len(file))); !errors.Is(err, ErrBusy) {
 			t.Errorf("%d bytes get %v, want to wait for the costly picture", len(file), err)
 		}
 	})
@@ -37,19 +37,19 @@ func (f slowFile) ReadAt(p []byte, at int64) (int, error) {
 	return f.Reader.ReadAt(p, at)
 }
 
-func TestAPictureThatKeepsItsDecoderBusyHoldsUpNoOther(t *testing.T) {
+func TestScheduler_BusyDecoderBlocksNoOther(t *testing.T) {
 	noise := image.NewGray(image.Rect(0, 0, 2000, 2000))
 	_, _ = rand.NewChaCha8([32]byte{}).Read(noise.Pix) // It never fails.
 	slow, small := asPNG(t, noise), asPNG(t, image.NewGray(image.Rect(0, 0, 8, 8)))
 	synctest.Test(t, func(t *testing.T) {
 		c, walked, ended := &Cleaner{Cores: 1}, 66*time.Second, make(chan error)
 		go func() {
-			_, err := c.Picture(t.Context(), io.Discard, slowFile{bytes.NewReader(slow), time.Second}, int64(len(slow)))
+			_, err := c.Image(t.Context(), io.Discard, slowFile{bytes.NewReader(slow), time.Second}, int64(len(slow)))
 			ended <- err
 		}()
 		time.Sleep(walked)
 		began := time.Now()
-		if _, err := c.Picture(t.Context(), io.Discard, bytes.NewReader(small), int64(len(small))); err != nil || time.Since(began) > 2*time.Second {
+		if _, err := c.Image(t.Context(), io.Discard, bytes.NewReader(small), int64(len(small))); err != nil || time.Since(began) > 2*time.Second {
 			t.Errorf("a small picture gets %v after %v", err, time.Since(began))
 		}
 		if err := <-ended; !errors.Is(err, ErrTooManyPixels) {
@@ -58,34 +58,34 @@ func TestAPictureThatKeepsItsDecoderBusyHoldsUpNoOther(t *testing.T) {
 	})
 }
 
-func TestAPhotoDoesNotWaitForAPictureThatHasAllMemory(t *testing.T) {
+func TestScheduler_PhotoBypassesImageHoldingAllMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &Cleaner{Cores: 2}
-		hog, err := c.take(t.Context(), DefaultMemoryBytes, true)
+		hog, err := c.newLease(t.Context(), DefaultMemoryBytes, true)
 		must(t, err)
-		defer hog.end()
-		photo, err := c.take(t.Context(), 4032*3024*3/2+thumbnailMemory(image.Pt(4032, 3024)), false)
+		defer hog.release()
+		photo, err := c.newLease(t.Context(), 4032*3024*3/2+thumbnailMemory(image.Pt(4032, 3024)), false)
 		must(t, err)
-		photo.end()
+		photo.release()
 	})
 }
 
-func TestASlowPictureGivesItsMemoryToAPhotoOfASmallServer(t *testing.T) {
+func TestScheduler_SlowImageYieldsMemory(t *testing.T) {
 	photo := asJPEG(t, image.NewGray(image.Rect(0, 0, 1024, 768)))
 	synctest.Test(t, func(t *testing.T) {
 		c, ended := &Cleaner{MemoryBytes: 128 << 20}, make(chan error)
-		hog, err := c.take(t.Context(), c.MemoryBytes, true)
+		hog, err := c.newLease(t.Context(), c.MemoryBytes, true)
 		must(t, err)
 		go func() {
 			for err == nil {
 				time.Sleep(slice)
-				err = hog.share(t.Context())
+				err = hog.yield(t.Context())
 			}
-			hog.end()
+			hog.release()
 			ended <- err
 		}()
 		began := time.Now()
-		if _, err := c.Picture(t.Context(), io.Discard, bytes.NewReader(photo), int64(len(photo))); err != nil || time.Since(began) > 3*time.Second {
+		if _, err := c.Image(t.Context(), io.Discard, bytes.NewReader(photo), int64(len(photo))); err != nil || time.Since(began) > 3*time.Second {
 			t.Errorf("the photo gets %v after %v", err, time.Since(began))
 		}
 		if err := <-ended; !errors.Is(err, ErrBusy) {
@@ -94,21 +94,21 @@ func TestASlowPictureGivesItsMemoryToAPhotoOfASmallServer(t *testing.T) {
 	})
 }
 
-func TestLargePicturesOneAfterAnotherDoNotHoldUpEachPhoto(t *testing.T) {
+func TestScheduler_LargeImagesDoNotStarvePhotos(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, began := &Cleaner{MemoryBytes: 128 << 20}, time.Now()
 		for range 10 {
-			hog, err := c.take(t.Context(), c.MemoryBytes, true)
+			hog, err := c.newLease(t.Context(), c.MemoryBytes, true)
 			must(t, err)
 			go func() {
-				defer hog.end()
-				for hog.share(t.Context()) == nil {
+				defer hog.release()
+				for hog.yield(t.Context()) == nil {
 					time.Sleep(slice)
 				}
 			}()
-			photo, err := c.take(t.Context(), 70<<20, false)
+			photo, err := c.newLease(t.Context(), 70<<20, false)
 			must(t, err)
-			photo.end()
+			photo.release()
 		}
 		if waited := time.Since(began); waited > 3*usualWork {
 			t.Errorf("ten photos have waited for %v", waited)
@@ -117,12 +117,12 @@ func TestLargePicturesOneAfterAnotherDoNotHoldUpEachPhoto(t *testing.T) {
 }
 
 // A scan over 50 million pixels can have 60 bytes, so one buffer would have all of them.
-func TestADecoderOfManyPassesIsWatchedWithinABuffer(t *testing.T) {
+func TestScheduler_ChecksMultiPassDecoderWithinBuffer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		turn, err := (&Cleaner{}).take(t.Context(), 1, true)
+		turn, err := (&Cleaner{}).newLease(t.Context(), 1, true)
 		must(t, err)
-		defer turn.end()
-		p := &plan{passes: maxScans, still: &pieces{}, decode: func(r io.Reader) (image.Image, error) {
+		defer turn.release()
+		p := &parsedImage{passes: maxScans, still: &splicedFile{}, decode: func(r io.Reader) (image.Image, error) {
 			for {
 				n, err := r.Read(make([]byte, 4096))
 				if time.Sleep(time.Duration(n) * time.Second / 60); err != nil {
@@ -131,34 +131,34 @@ func TestADecoderOfManyPassesIsWatchedWithinABuffer(t *testing.T) {
 			}
 		}}
 		p.still.keep(0, 60*maxScans)
-		in, began := &source{ctx: t.Context(), r: bytes.NewReader(make([]byte, 4096)), size: 4096, turn: turn}, time.Now()
-		if _, err := p.firstFrame(in); !errors.Is(in.blame(err), ErrTooManyPixels) || time.Since(began) > maxWork+time.Second {
+		in, began := &source{ctx: t.Context(), r: bytes.NewReader(make([]byte, 4096)), size: 4096, lease: turn}, time.Now()
+		if _, err := p.firstFrame(in); !errors.Is(in.classifyError(err), ErrTooManyPixels) || time.Since(began) > maxWork+time.Second {
 			t.Errorf("it ends with %v after %v", err, time.Since(began))
 		}
 	})
 }
 
 // A WebP of 36 bytes takes seconds, and reads nothing meanwhile.
-func TestPhotosGetTheTimeBackThatACostlyPictureHasNotShared(t *testing.T) {
+func TestScheduler_CompensatesPhotosForUnsharedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, began := &Cleaner{Cores: 1}, time.Now()
 		var heldUp atomic.Int64
 		for range 5 {
 			go func() {
-				if turn, err := c.take(t.Context(), 1, true); err == nil {
+				if turn, err := c.newLease(t.Context(), 1, true); err == nil {
 					time.Sleep(3 * time.Second)
-					heldUp.Add(int64(turn.end()))
+					heldUp.Add(int64(turn.release()))
 				}
 			}()
 		}
 		synctest.Wait()
-		photo, err := c.take(t.Context(), 1, false)
+		photo, err := c.newLease(t.Context(), 1, false)
 		must(t, err)
 		for range 4 {
 			time.Sleep(slice)
-			must(t, photo.share(t.Context()))
+			must(t, photo.yield(t.Context()))
 		}
-		if photo.end(); time.Since(began) > 4*time.Second {
+		if photo.release(); time.Since(began) > 4*time.Second {
 			t.Errorf("a photo of one second has taken %v", time.Since(began))
 		}
 		if time.Sleep(maxWait); time.Duration(heldUp.Load()) != 3*time.Second {
@@ -170,7 +170,7 @@ func TestPhotosGetTheTimeBackThatACostlyPictureHasNotShared(t *testing.T) {
 func always() bool { return true }
 
 // For a picture with a palette, this takes ten times as long as the decoding.
-func TestAThumbnailSharesItsCoreAfterEachRow(t *testing.T) {
+func TestScheduler_ThumbnailYieldsAfterEachRow(t *testing.T) {
 	m, asked := image.NewGray(image.Rect(0, 0, 640, 640)), 0
 	shrink(m, m.Rect, SmallSide, func() bool { asked++; return asked < 100 })
 	if asked != 100 {

@@ -11,9 +11,9 @@ type Kind int
 
 const (
 	Document Kind = iota // is only downloaded
-	Picture
+	Image
 	Sound
-	Film
+	Video
 )
 
 const (
@@ -26,8 +26,8 @@ const (
 // a track of video is a Sound, as browsers record voice. What cannot be read is a Document.
 func Sniff(f io.ReaderAt, size int64) (kind Kind, mime string) {
 	head := readUpTo(f, 0, size, headBytes)
-	if mime := pictureType(head); mime != "" {
-		return Picture, mime
+	if mime := imageType(head); mime != "" {
+		return Image, mime
 	}
 	switch {
 	case hasAt(head, 4, "ftyp"):
@@ -49,7 +49,7 @@ func Sniff(f io.ReaderAt, size int64) (kind Kind, mime string) {
 	return Document, documentType
 }
 
-func pictureType(head []byte) string {
+func imageType(head []byte) string {
 	switch {
 	case hasAt(head, 0, "\xff\xd8\xff"):
 		return "image/jpeg"
@@ -67,8 +67,8 @@ func pictureType(head []byte) string {
 // invent brands for films, so all others count as one.
 var stillBrands = []string{"mif1", "msf1", "heic", "heix", "hevc", "avif", "avis", "crx "}
 
-// filmBrand returns the main brand of a film, or "" for any other file.
-func filmBrand(head []byte) string {
+// videoBrand returns the main brand of a film, or "" for any other file.
+func videoBrand(head []byte) string {
 	if !hasAt(head, 4, "ftyp") || len(head) < 12 || slices.Contains(stillBrands, string(head[8:12])) {
 		return ""
 	}
@@ -81,7 +81,7 @@ func filmBrand(head []byte) string {
 }
 
 func sniffMP4(f io.ReaderAt, size int64, head []byte) (Kind, string) {
-	brand := filmBrand(head)
+	brand := videoBrand(head)
 	if brand == "" {
 		return Document, documentType
 	}
@@ -95,9 +95,9 @@ func sniffMP4(f io.ReaderAt, size int64, head []byte) (Kind, string) {
 	switch video := slices.Contains(handlers, "vide"); {
 	case m.err != nil:
 	case video && brand == "qt  ":
-		return Film, "video/quicktime"
+		return Video, "video/quicktime"
 	case video && brand != "M4A " && brand != "M4B ": // Their video is the pictures of chapters.
-		return Film, "video/mp4"
+		return Video, "video/mp4"
 	case slices.Contains(handlers, "soun"):
 		return Sound, "audio/mp4"
 	}
@@ -136,7 +136,7 @@ func sniffWebM(b []byte) (Kind, string) {
 	}
 	switch {
 	case webm && video:
-		return Film, "video/webm"
+		return Video, "video/webm"
 	case webm && audio:
 		return Sound, "audio/webm"
 	}
@@ -186,10 +186,10 @@ func mp3FrameBytes(h []byte) int64 {
 	if version == 3 {
 		perFrame = 144 * [15]int64{0, 32, 40, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320}[bitrate]
 	}
-	return 1000*perFrame/mp3Hertz(h) + int64(h[2]>>1&1)
+	return 1000*perFrame/mp3SampleRate(h) + int64(h[2]>>1&1)
 }
 
-// mp3Hertz returns the rate of samples in a valid header.
-func mp3Hertz(h []byte) int64 {
+// mp3SampleRate returns the rate of samples in a valid header.
+func mp3SampleRate(h []byte) int64 {
 	return [3]int64{44100, 48000, 32000}[h[2]>>2&3] / [4]int64{4, 0, 2, 1}[h[1]>>3&3]
 }

@@ -26,24 +26,24 @@ var (
 // source is a file that remembers why it could not be read, because a decoder reports a failing
 // disk like a broken picture.
 type source struct {
-	ctx  context.Context
-	r    io.ReaderAt
-	size int64
-	turn *turn // While it is decoded: each read lets others have the core.
-	err  error
+	ctx   context.Context
+	r     io.ReaderAt
+	size  int64
+	lease *lease // While it is decoded: each read lets others have the core.
+	err   error
 }
 
-// goesOn lets others have the core, if a slice is over. If it returns false, err says why.
-func (s *source) goesOn() bool {
-	if s.err = cmp.Or(s.err, s.ctx.Err()); s.err == nil && s.turn != nil {
-		s.err = s.turn.share(s.ctx)
+// checkpoint lets others have the core, if a slice is over. If it returns false, err says why.
+func (s *source) checkpoint() bool {
+	if s.err = cmp.Or(s.err, s.ctx.Err()); s.err == nil && s.lease != nil {
+		s.err = s.lease.yield(s.ctx)
 	}
 	return s.err == nil
 }
 
 // ReadAt must be asked only for bytes below size.
 func (s *source) ReadAt(p []byte, at int64) (n int, err error) {
-	if !s.goesOn() {
+	if !s.checkpoint() {
 		return 0, s.err
 	}
 	n, err = s.r.ReadAt(p, at)
@@ -59,8 +59,8 @@ func (s *source) ReadAt(p []byte, at int64) (n int, err error) {
 
 func (s *source) head() []byte { return readUpTo(s, 0, s.size, headBytes) }
 
-// blame returns the error for a picture whose walk or decoding has ended with err.
-func (s *source) blame(err error) error {
+// classifyError returns the error for a picture whose walk or decoding has ended with err.
+func (s *source) classifyError(err error) error {
 	switch {
 	case errors.Is(s.err, ErrTooManyPixels):
 		return s.err
@@ -69,7 +69,7 @@ func (s *source) blame(err error) error {
 	case errors.Is(err, ErrTooManyPixels):
 		return err
 	}
-	return fmt.Errorf("%w: %v", ErrNotPicture, err)
+	return fmt.Errorf("%w: %v", ErrNotImage, err)
 }
 
 // readUpTo returns at most limit of the bytes between from and end, and fewer after an error.
@@ -135,41 +135,41 @@ func (c *cursor) skipPast(b byte) {
 	}
 }
 
-// pieces is a file that is made of ranges of a source and of new bytes.
-type pieces struct {
-	list []piece
+// splicedFile is a file that is made of ranges of a source and of new bytes.
+type splicedFile struct {
+	list []splice
 	size int64
 }
 
-type piece struct {
+type splice struct {
 	from, to int64
 	text     []byte // if it is nil, the range is meant
 }
 
-func (p *pieces) keep(from, to int64) {
-	p.size += to - from
-	if n := len(p.list); n > 0 && p.list[n-1].text == nil && p.list[n-1].to == from {
-		p.list[n-1].to = to
+func (f *splicedFile) keep(from, to int64) {
+	f.size += to - from
+	if n := len(f.list); n > 0 && f.list[n-1].text == nil && f.list[n-1].to == from {
+		f.list[n-1].to = to
 		return
 	}
-	p.list = append(p.list, piece{from: from, to: to})
+	f.list = append(f.list, splice{from: from, to: to})
 }
 
-func (p *pieces) add(text []byte) {
+func (f *splicedFile) add(text []byte) {
 	if len(text) > 0 {
-		p.size += int64(len(text))
-		p.list = append(p.list, piece{text: text})
+		f.size += int64(len(text))
+		f.list = append(f.list, splice{text: text})
 	}
 }
 
-func (p *pieces) join(other pieces) {
-	p.size += other.size
-	p.list = append(p.list, other.list...)
+func (f *splicedFile) join(other splicedFile) {
+	f.size += other.size
+	f.list = append(f.list, other.list...)
 }
 
-func (p *pieces) reader(in *source) io.Reader {
-	readers := make([]io.Reader, len(p.list))
-	for i, piece := range p.list {
+func (f *splicedFile) reader(in *source) io.Reader {
+	readers := make([]io.Reader, len(f.list))
+	for i, piece := range f.list {
 		if piece.text != nil {
 			readers[i] = bytes.NewReader(piece.text)
 		} else {

@@ -13,13 +13,13 @@ var ErrNotSpeech = errors.New("the file is not Opus in WebM or Ogg, AAC in MP4, 
 
 // Speech is a recording without its tags.
 type Speech struct {
-	Data   []byte
-	Mime   string
-	Ending string        // of a file's name: "ogg"
-	Length time.Duration // as counted from its frames, whatever its header says
+	Data      []byte
+	Mime      string
+	Extension string        // of a file's name: "ogg"
+	Length    time.Duration // as counted from its frames, whatever its header says
 }
 
-// SpeechOf returns only the sound of a recording. All formats are written anew but MP4, which Cleaner.Film must have cleaned.
+// SpeechOf returns only the sound of a recording. All formats are written anew but MP4, which Cleaner.Video must have cleaned.
 func SpeechOf(file []byte) (Speech, error) {
 	var s Speech
 	switch _, mime := Sniff(bytes.NewReader(file), int64(len(file))); mime {
@@ -88,7 +88,7 @@ func mp4Length(file []byte) time.Duration {
 
 // mp3Frames keeps the frames between the tags at the beginning and at the end.
 func mp3Frames(file []byte) Speech {
-	s, rest := Speech{Mime: "audio/mpeg", Ending: "mp3"}, file[id3Bytes(file):]
+	s, rest := Speech{Mime: "audio/mpeg", Extension: "mp3"}, file[id3Bytes(file):]
 	for n := mp3FrameBytes(rest); n > 0 && n <= int64(len(rest)); n = mp3FrameBytes(rest) {
 		samples := int64(576)
 		if rest[1]>>3&3 == 3 {
@@ -96,7 +96,7 @@ func mp3Frames(file []byte) Speech {
 		}
 		// A first frame without sound may name the encoder.
 		if frame := rest[:n]; s.Length > 0 || !bytes.Contains(frame, []byte("Info")) && !bytes.Contains(frame, []byte("Xing")) {
-			s.Data, s.Length = append(s.Data, frame...), s.Length+lengthOf(samples, mp3Hertz(frame))
+			s.Data, s.Length = append(s.Data, frame...), s.Length+lengthOf(samples, mp3SampleRate(frame))
 		}
 		rest = rest[n:]
 	}

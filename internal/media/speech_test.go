@@ -19,7 +19,7 @@ func recorded(t testing.TB, ending string) []byte {
 	return file
 }
 
-func TestSpeechHasItsLengthAndNoTags(t *testing.T) {
+func TestSpeechOf_ReportsLengthAndStripsTags(t *testing.T) {
 	for ending, want := range map[string]time.Duration{"webm": soundLength, "opus": soundLength, "mp3": soundLength, "m4a": soundLength, "wav": 10 * time.Millisecond} {
 		file := recorded(t, ending)
 		s, err := SpeechOf(file)
@@ -40,7 +40,7 @@ func TestSpeechHasItsLengthAndNoTags(t *testing.T) {
 	}
 }
 
-func TestTheChecksumOfOggIsThatOfOtherPrograms(t *testing.T) {
+func TestOggChecksum_MatchesReference(t *testing.T) {
 	page := slices.Clone(recorded(t, "opus")[:oggHeadBytes+1+opusHeadBytes])
 	want := uint32(page[22]) | uint32(page[23])<<8 | uint32(page[24])<<16 | uint32(page[25])<<24
 	if clear(page[22:26]); oggChecksum(page) != want {

@@ -18,7 +18,7 @@ func thumbHash(m *image.RGBA) []byte {
 	}
 	long := float64(max(w, h))
 	lx, ly := max(1, round(limit*float64(w)/long)), max(1, round(limit*float64(h)/long))
-	all := []waves{transform(l, w, h, max(3, lx), max(3, ly)), transform(p, w, h, 3, 3), transform(q, w, h, 3, 3)}
+	all := []dctCoefficients{transform(l, w, h, max(3, lx), max(3, ly)), transform(p, w, h, 3, 3), transform(q, w, h, 3, 3)}
 	first := round(63*all[0].mean) | round(31.5+31.5*all[1].mean)<<6 | round(31.5+31.5*all[2].mean)<<12 | round(31*all[0].scale)<<18
 	second := round(63*all[1].scale)<<3 | round(63*all[2].scale)<<9
 	if w > h {
@@ -63,13 +63,13 @@ func channels(m *image.RGBA) (l, p, q, a []float64) {
 	return l, p, q, a
 }
 
-// waves is a corner of the cosine transform of a channel.
-type waves struct {
+// dctCoefficients is a corner of the cosine transform of a channel.
+type dctCoefficients struct {
 	mean, scale float64
 	strengths   []float64 // from 0 for -scale to 1 for scale
 }
 
-func transform(channel []float64, w, h, nx, ny int) (t waves) {
+func transform(channel []float64, w, h, nx, ny int) (t dctCoefficients) {
 	across := make([]float64, w)
 	for cy := range ny {
 		for cx := 0; cx*ny < nx*(ny-cy); cx++ {

@@ -8,7 +8,7 @@ import (
 )
 
 // The hashes are those that rgbaToThumbHash of the npm package thumbhash 0.1.1 gives.
-func TestAThumbHashIsThatOfTheReference(t *testing.T) {
+func TestThumbHash_MatchesReference(t *testing.T) {
 	for _, c := range []struct {
 		width, height int
 		hole          bool
@@ -34,7 +34,7 @@ func TestAThumbHashIsThatOfTheReference(t *testing.T) {
 	}
 }
 
-func TestThePlaceholderIsUpright(t *testing.T) {
+func TestThumbHash_IsUpright(t *testing.T) {
 	const wide = 0x80
 	for orientation, want := range map[int]byte{1: wide, 6: 0} {
 		if got := clean(t, withOrientation(t, orientation)["jpeg"]).Blur; got[4]&wide != want {

@@ -29,11 +29,11 @@ const (
 	maxThumbnailProfileBytes = 8 << 10
 )
 
-// thumbnails returns the medium and the small thumbnail, one after the other. It asks goesOn between rows; after a no they are not whole.
-func (p *plan) thumbnails(first image.Image, goesOn func() bool) (PictureInfo, []byte, error) {
+// thumbnails returns the medium and the small thumbnail, one after the other. It asks checkpoint between rows; after a no they are not whole.
+func (p *parsedImage) thumbnails(first image.Image, goesOn func() bool) (ImageInfo, []byte, error) {
 	medium := p.medium(first, goesOn)
 	small := shrink(medium, medium.Rect, SmallSide, goesOn)
-	info := PictureInfo{Width: p.size.X, Height: p.size.Y, Bytes: p.clean.size, ThumbnailType: "image/png"}
+	info := ImageInfo{Width: p.size.X, Height: p.size.Y, Bytes: p.clean.size, ThumbnailType: "image/png"}
 	if swapsSides(p.orientation) {
 		info.Width, info.Height = info.Height, info.Width
 	}
@@ -57,7 +57,7 @@ func (p *plan) thumbnails(first image.Image, goesOn func() bool) (PictureInfo, [
 		}
 		file, err := encode(t.pixels, profile)
 		if err != nil {
-			return PictureInfo{}, nil, fmt.Errorf("encode a thumbnail: %w", err)
+			return ImageInfo{}, nil, fmt.Errorf("encode a thumbnail: %w", err)
 		}
 		if size := int64(len(file)); size*100 <= larger*clearlySmallerPercent || all == nil && p.pixels() > manyPixels {
 			all, *t.bytes, larger = append(all, file...), size, size
@@ -66,7 +66,7 @@ func (p *plan) thumbnails(first image.Image, goesOn func() bool) (PictureInfo, [
 	return info, all, nil
 }
 
-func (p *plan) medium(first image.Image, goesOn func() bool) *image.RGBA {
+func (p *parsedImage) medium(first image.Image, goesOn func() bool) *image.RGBA {
 	return oriented(shrink(first, image.Rectangle{Max: p.size}.Sub(p.origin), MediumSide, goesOn), p.orientation)
 }
 

@@ -14,21 +14,21 @@ import (
 
 func sniff(file []byte) (Kind, string) { return Sniff(bytes.NewReader(file), int64(len(file))) }
 
-func TestOnlyWhatBrowsersShowSafelyHasAType(t *testing.T) {
-	film := sample(t, "video.mp4")
+func TestSniff_RecognizesOnlySafeTypes(t *testing.T) {
+	video := sample(t, "video.mp4")
 	for _, c := range []struct {
 		name string // of a sample, if there is no file
 		file []byte
 		kind Kind
 		mime string
 	}{
-		{"progressive.jpg", nil, Picture, "image/jpeg"},
-		{"animated.png", nil, Picture, "image/png"},
-		{"a GIF", asGIF(t, screen), Picture, "image/gif"},
-		{"animated.webp", nil, Picture, "image/webp"},
-		{"video.mp4", nil, Film, "video/mp4"},
-		{"video.mov", nil, Film, "video/quicktime"},
-		{"video.webm", nil, Film, "video/webm"},
+		{"progressive.jpg", nil, Image, "image/jpeg"},
+		{"animated.png", nil, Image, "image/png"},
+		{"a GIF", asGIF(t, screen), Image, "image/gif"},
+		{"animated.webp", nil, Image, "image/webp"},
+		{"video.mp4", nil, Video, "video/mp4"},
+		{"video.mov", nil, Video, "video/quicktime"},
+		{"video.webm", nil, Video, "video/webm"},
 		{"voice.webm", nil, Sound, "audio/webm"},
 		{"voice.m4a", nil, Sound, "audio/mp4"},
 		{"fragments.mp4", nil, Sound, "audio/mp4"},
@@ -40,9 +40,9 @@ func TestOnlyWhatBrowsersShowSafelyHasAType(t *testing.T) {
 
 		{"still.avif", nil, Document, ""},
 		{"video.mkv", nil, Document, ""},
-		{"HEIC with a track", patch(film, 8, "heic"), Document, ""},
-		{"AVIF that calls itself MP4 first", patch(film, 20, "avis"), Document, ""},
-		{"an MP4 without tracks", film[:len(film)/2], Document, ""},
+		{"HEIC with a track", patch(video, 8, "heic"), Document, ""},
+		{"AVIF that calls itself MP4 first", patch(video, 20, "avis"), Document, ""},
+		{"an MP4 without tracks", video[:len(video)/2], Document, ""},
 		{"nothing", []byte{}, Document, ""},
 		{"SVG", []byte(`<svg xmlns="http://www.w3.org/2000/svg" onload="alert(1)"/>`), Document, ""},
 		{"HTML", []byte("<!doctype html>"), Document, ""},
@@ -66,25 +66,25 @@ func TestOnlyWhatBrowsersShowSafelyHasAType(t *testing.T) {
 	}
 }
 
-// cleanFilm also checks what holds for every file.
-func cleanFilm(t testing.TB, file []byte) ([]byte, error) {
+// cleanVideo also checks what holds for every file.
+func cleanVideo(t testing.TB, file []byte) ([]byte, error) {
 	t.Helper()
 	f, err := os.Create(filepath.Join(t.TempDir(), "video"))
 	must(t, err)
 	defer f.Close()
 	_, err = f.Write(file)
 	must(t, err)
-	_, refusal := new(Cleaner).Film(context.Background(), f)
+	_, refusal := new(Cleaner).Video(context.Background(), f)
 	got, err := os.ReadFile(f.Name())
 	must(t, err)
-	if len(got) != len(file) || refusal != nil && (!errors.Is(refusal, ErrNotFilm) || !bytes.Equal(got, file)) {
+	if len(got) != len(file) || refusal != nil && (!errors.Is(refusal, ErrNotVideo) || !bytes.Equal(got, file)) {
 		t.Errorf("%d bytes became %d with the error %v, want the same size, and no change after an error", len(file), len(got), refusal)
 	}
 	// A second call must not even try to write.
 	readOnly, err := os.Open(f.Name())
 	must(t, err)
 	defer readOnly.Close()
-	if _, err := new(Cleaner).Film(context.Background(), readOnly); refusal == nil && err != nil {
+	if _, err := new(Cleaner).Video(context.Background(), readOnly); refusal == nil && err != nil {
 		t.Errorf("the second call gives %v", err)
 	}
 	return got, refusal
@@ -95,11 +95,11 @@ func content(file []byte, path ...string) []byte {
 	return file[b.body:b.end]
 }
 
-func TestARealFilmLosesItsPlaceAndTimeAndKeepsItsSamples(t *testing.T) {
+func TestVideo_StripsLocationAndTimeKeepsSamples(t *testing.T) {
 	const recorded = "\xda\x5b\xde\x1a" // in seconds since 1904
 	for _, name := range []string{"video.mp4", "video.mov", "voice.m4a", "fragments.mp4"} {
 		file := sample(t, name)
-		got, err := cleanFilm(t, file)
+		got, err := cleanVideo(t, file)
 		must(t, err)
 		place := "loci"
 		if name == "video.mov" {
@@ -141,7 +141,7 @@ func track(handler string, table ...string) string {
 // fileType has 16 bytes, so the content of an mdat after it starts at 24.
 var fileType = atom("ftyp", "mp42", numbers(0))
 
-func TestEverythingButWhatPlaysIsBlanked(t *testing.T) {
+func TestVideo_BlanksAllButPlaybackData(t *testing.T) {
 	const blank = "\x00\x00\x00\x00\x00\x00"
 	movie, free := atom("moov", track("vide")), atom("free", blank)
 	oneEach := atom("stsc", numbers(0, 1, 1, 1, 1))
@@ -165,13 +165,13 @@ func TestEverythingButWhatPlaysIsBlanked(t *testing.T) {
 		"one with fixed sizes":   {atom("mdat", "a", canary, "b") + fixed, atom("mdat", "a", blank, "b") + fixed},
 		"one that points astray": {atom("mdat", "a", canary) + astray, atom("mdat", "a", blank) + astray},
 	} {
-		if got, err := cleanFilm(t, []byte(fileType+c[0])); err != nil || string(got) != fileType+c[1] {
+		if got, err := cleanVideo(t, []byte(fileType+c[0])); err != nil || string(got) != fileType+c[1] {
 			t.Errorf("%s: got %q (%v), want %q", name, got, err, fileType+c[1])
 		}
 	}
 }
 
-func TestABrokenFilmIsRefusedAndOtherFormatsAreLeftAlone(t *testing.T) {
+func TestVideo_RejectsBrokenAndIgnoresOtherFormats(t *testing.T) {
 	movie := atom("moov", atom("udta", canary))
 	for name, rest := range map[string]string{
 		"no tracks":           atom("udta", canary),
@@ -185,18 +185,18 @@ func TestABrokenFilmIsRefusedAndOtherFormatsAreLeftAlone(t *testing.T) {
 		"the same samples again and again": atom("mdat", strings.Repeat("a", 1000)) +
 			atom("moov", track("meta", atom("stco", numbers(0, 3, 24, 24, 24)), atom("stsc", numbers(0, 1, 1, 1, 1)), atom("stsz", numbers(0, 1000, 3)))),
 	} {
-		if _, err := cleanFilm(t, []byte(fileType+rest)); !errors.Is(err, ErrNotFilm) {
+		if _, err := cleanVideo(t, []byte(fileType+rest)); !errors.Is(err, ErrNotVideo) {
 			t.Errorf("%s: error = %v, want ErrNotFilm", name, err)
 		}
 	}
 	for _, name := range []string{"video.webm", "voice.mp3", "still.avif"} {
-		if got, err := cleanFilm(t, sample(t, name)); err != nil || !bytes.Equal(got, sample(t, name)) {
+		if got, err := cleanVideo(t, sample(t, name)); err != nil || !bytes.Equal(got, sample(t, name)) {
 			t.Errorf("%s has changed (%v)", name, err)
 		}
 	}
 }
 
-func FuzzSniffAndFilm(f *testing.F) {
+func FuzzSniffAndVideo(f *testing.F) {
 	for _, name := range []string{"video.mov", "fragments.mp4", "voice.webm", "voice.opus", "voice.mp3"} {
 		f.Add(sample(f, name))
 	}
@@ -204,15 +204,15 @@ func FuzzSniffAndFilm(f *testing.F) {
 		track("meta", atom("stco", numbers(0, 1, 24)), atom("stsc", numbers(0, 1, 1, 1, 1)), atom("stsz", numbers(0, 0, 1, 6))))))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		_, before := sniff(file)
-		got, _ := cleanFilm(t, file) // It checks the error.
+		got, _ := cleanVideo(t, file) // It checks the error.
 		if _, after := sniff(got); after != before {
 			t.Errorf("%s has become %s", before, after)
 		}
 	})
 }
 
-// BenchmarkFilm shows that the samples of a film of 200 MB are not read.
-func BenchmarkFilm(b *testing.B) {
+// BenchmarkVideo shows that the samples of a film of 200 MB are not read.
+func BenchmarkVideo(b *testing.B) {
 	const size = 200 << 20
 	f, err := os.Create(filepath.Join(b.TempDir(), "video"))
 	must(b, err)
@@ -221,16 +221,16 @@ func BenchmarkFilm(b *testing.B) {
 	must(b, f.Truncate(size))
 	for b.Loop() {
 		_, err := f.WriteAt(head, 0)
-		if kind, _ := Sniff(f, size); kind != Film {
+		if kind, _ := Sniff(f, size); kind != Video {
 			b.Fatal("it is no film")
 		}
 		must(b, err)
-		_, err = new(Cleaner).Film(context.Background(), f)
+		_, err = new(Cleaner).Video(context.Background(), f)
 		must(b, err)
 	}
 }
 
-func TestNoTrackKeepsAPlace(t *testing.T) {
+func TestVideo_StripsLocationFromEveryTrack(t *testing.T) {
 	const place, frame = "+52.5123", "PICTURE!"
 	numbered := func(id int, handler string) string {
 		return atom("trak", atom("tkhd", numbers(0, 0, 0, id)), atom("mdia", atom("hdlr", numbers(0, 0), handler)))
@@ -240,7 +240,7 @@ func TestNoTrackKeepsAPlace(t *testing.T) {
 		movie := atom("moov", numbered(1, "vide"), numbered(2, "meta"), atom("mvex", atom("trex", numbers(0, 2, 1, 0, 8, 0))))
 		return fileType + movie + atom("moof", tracks(len(atom("moof", tracks(0)))+8)) + atom("mdat", frame, place, place)
 	}
-	film := func(data int) string {
+	video := func(data int) string {
 		return atom("traf", atom("tfhd", numbers(0x10, 1, 8)), atom("trun", numbers(1, 1, data)))
 	}
 	table := atom("stco", numbers(0, 1, 32)) + atom("stsc", numbers(0, 1, 1, 1, 1)) + atom("stsz", numbers(0, 8, 1))
@@ -248,20 +248,20 @@ func TestNoTrackKeepsAPlace(t *testing.T) {
 		"subtitles, as drones write them": fileType + atom("mdat", frame, place) + atom("moov", track("vide"), track("sbtl", table)),
 		"before the first fragment":       fileType + atom("mdat", frame, place) + atom("moov", track("vide"), track("meta", table), atom("mvex")),
 		"in a fragment, after the track before it": fragment(func(data int) string {
-			return film(data) + atom("traf", atom("tfhd", numbers(0, 2)), atom("trun", numbers(0, 1)), atom("trun", numbers(0, 1)))
+			return video(data) + atom("traf", atom("tfhd", numbers(0, 2)), atom("trun", numbers(0, 1)), atom("trun", numbers(0, 1)))
 		}),
 		"in a fragment, with an offset and sizes": fragment(func(data int) string {
-			return film(data) + atom("traf", atom("tfhd", numbers(0x20000, 2)), atom("trun", numbers(0x305, 2, data+8, 0, 40, 3, 40, 13)))
+			return video(data) + atom("traf", atom("tfhd", numbers(0x20000, 2)), atom("trun", numbers(0x305, 2, data+8, 0, 40, 3, 40, 13)))
 		}),
 	} {
-		got, err := cleanFilm(t, []byte(file))
+		got, err := cleanVideo(t, []byte(file))
 		if err != nil || bytes.Contains(got, []byte("52.5")) || !bytes.Contains(got, []byte(frame)) {
 			t.Errorf("%s: %v, %q", name, err, got)
 		}
 	}
 }
 
-func TestManyTinySamplesShareTheirReadsAndWrites(t *testing.T) {
+func TestVideo_BatchesIOForTinySamples(t *testing.T) {
 	const samples = 100_000
 	offsets := make([]int, samples)
 	for i := range offsets {
@@ -279,13 +279,13 @@ func TestManyTinySamplesShareTheirReadsAndWrites(t *testing.T) {
 		return n
 	}
 	before := writes()
-	got, err := cleanFilm(t, []byte(fileType+atom("mdat", strings.Repeat("xy", samples))+movie))
+	got, err := cleanVideo(t, []byte(fileType+atom("mdat", strings.Repeat("xy", samples))+movie))
 	if n := writes() - before; err != nil || n > samples/100 || string(got) != fileType+atom("mdat", strings.Repeat("\x00y", samples))+movie {
 		t.Errorf("the film took %d writes (%v), or is not what it should be; want a few", n, err)
 	}
 }
 
-func TestNoNameStaysInTheDescriptionOfATrack(t *testing.T) {
+func TestVideo_StripsNamesFromTrackDescription(t *testing.T) {
 	media := func(parts ...string) string { return atom("trak", atom("mdia", parts...)) }
 	hidden := atom("udta", canary)
 	for name, movie := range map[string]string{
@@ -297,15 +297,15 @@ func TestNoNameStaysInTheDescriptionOfATrack(t *testing.T) {
 		"among its cuts":          atom("trak", atom("edts", hidden)),
 		"among fragment defaults": atom("mvex", hidden),
 	} {
-		if got, err := cleanFilm(t, []byte(fileType+atom("moov", movie))); err != nil || bytes.Contains(got, []byte(canary)) {
+		if got, err := cleanVideo(t, []byte(fileType+atom("moov", movie))); err != nil || bytes.Contains(got, []byte(canary)) {
 			t.Errorf("%s: %v, %q", name, err, got)
 		}
 	}
 }
 
-func TestPlacesWithCompactSizesDoNotPassAsClean(t *testing.T) {
+func TestVideo_HandlesLocationWithCompactSizes(t *testing.T) {
 	places := track("meta", atom("stco", numbers(0, 1, 24)), atom("stsc", numbers(0, 1, 1, 1, 1)), atom("stz2", numbers(0, 8, 1), "\x06"))
-	if got, err := cleanFilm(t, []byte(fileType+atom("mdat", canary)+atom("moov", track("vide"), places))); !errors.Is(err, ErrNotFilm) {
+	if got, err := cleanVideo(t, []byte(fileType+atom("mdat", canary)+atom("moov", track("vide"), places))); !errors.Is(err, ErrNotVideo) {
 		t.Errorf("error = %v with %q, want ErrNotFilm", err, got)
 	}
 }

@@ -29,24 +29,24 @@ type riffChunk struct {
 
 // webpFrame collects the chunks with the pixels of one frame.
 type webpFrame struct {
-	chunks        pieces
+	chunks        splicedFile
 	alpha         bool // it has a chunk ALPH
 	lossless      bool
 	width, height int64 // 0 until it is complete
 }
 
-// webpWalk is the state of a walk through a WebP.
-type webpWalk struct {
-	*plan
+// webpParser is the state of a walk through a WebP.
+type webpParser struct {
+	*parsedImage
 	c                         *cursor
 	extended                  bool
 	flags                     byte
-	profileChunk, loop, shown pieces
+	profileChunk, loop, shown splicedFile
 	only                      webpFrame // if it is not animated
 }
 
-func (p *plan) walkWebP(c *cursor) error {
-	w := webpWalk{plan: p, c: c}
+func (p *parsedImage) parseWebP(c *cursor) error {
+	w := webpParser{parsedImage: p, c: c}
 	if err := w.chunks(8+int64(little.Uint32(c.next(12)[4:])), w.chunk); err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (p *plan) walkWebP(c *cursor) error {
 	} else if p.frames == 0 || w.loop.size == 0 {
 		return errors.New("its animation is missing")
 	}
-	var body pieces
+	var body splicedFile
 	if w.extended {
 		if p.orientation > 1 {
 			w.flags |= webpHasExif
@@ -79,7 +79,7 @@ func (p *plan) walkWebP(c *cursor) error {
 }
 
 // chunks visits the chunks up to end.
-func (w *webpWalk) chunks(end int64, visit func(riffChunk) error) error {
+func (w *webpParser) chunks(end int64, visit func(riffChunk) error) error {
 	for c := w.c; c.at < end; {
 		header := c.next(8)
 		length := int64(little.Uint32(header[4:]))
@@ -99,7 +99,7 @@ func (w *webpWalk) chunks(end int64, visit func(riffChunk) error) error {
 	return w.c.err
 }
 
-func (w *webpWalk) chunk(k riffChunk) error {
+func (w *webpParser) chunk(k riffChunk) error {
 	switch length := k.to - k.from; {
 	case k.name == "VP8X" && w.segments == 1 && length == 10:
 		w.extended, w.flags = true, k.head[0]&(webpAnimated|webpHasAlpha)
@@ -155,14 +155,14 @@ func (f *webpFrame) take(k riffChunk) error {
 
 // addFrame checks a frame against the size that the file promises for it. The first frame becomes
 // a file of its own for the decoder, which knows no animations.
-func (w *webpWalk) addFrame(f webpFrame, x, y, width, height int64) error {
+func (w *webpParser) addFrame(f webpFrame, x, y, width, height int64) error {
 	if f.width == 0 || f.width != width || f.height != height {
 		return errors.New("a frame is missing or has another size")
 	}
 	if err := w.countFrame(x, y, width, height); err != nil || w.frames > 1 {
 		return err
 	}
-	var body pieces
+	var body splicedFile
 	if f.alpha {
 		body.add(webpHeader(webpHasAlpha, width, height))
 	}
@@ -206,12 +206,12 @@ func stretch(plane []byte, low, span int) {
 	}
 }
 
-func keepChunk(to *pieces, k riffChunk) {
+func keepChunk(to *splicedFile, k riffChunk) {
 	to.keep(k.from-8, k.to)
 	to.add(make([]byte, (k.to-k.from)&1))
 }
 
-func webpFile(body pieces) (file pieces) {
+func webpFile(body splicedFile) (file splicedFile) {
 	file.add(append(riffHeader("RIFF", 4+body.size), "WEBP"...))
 	file.join(body)
 	return file

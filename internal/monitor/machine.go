@@ -9,9 +9,9 @@ import (
 
 const idleSeconds = "kith_machine_idle_seconds_total"
 
-// Machine returns the metric that tells a slow disk from a machine that other programs keep busy. Commits
+// MachineCollector returns the metric that tells a slow disk from a machine that other programs keep busy. Commits
 // take longer in both cases.
-func Machine() prometheus.Collector {
+func MachineCollector() prometheus.Collector {
 	opts := prometheus.CounterOpts{Name: idleSeconds, Help: "Time for which the cores of the machine had nothing to do, or waited for a disk."}
 	return prometheus.NewCounterFunc(opts, func() float64 {
 		proc, err := procfs.NewDefaultFS()

@@ -38,7 +38,7 @@ var spans = map[string]time.Duration{"hour": every, "day": 24 * every, "month": 
 // A Point has the figures of the time since the one before it.
 type Point struct {
 	At      time.Time `json:"at"`
-	Figures Figures   `json:"figures"`
+	Figures Stats     `json:"figures"`
 }
 
 // A Mark is something that may explain a chart.
@@ -52,8 +52,8 @@ type Mark struct {
 // What a Mark can be.
 const Start, Backup = "start", "backup"
 
-// A past is what outlasts a restart. It says nothing about any person.
-type past struct {
+// A history is what outlasts a restart. It says nothing about any person.
+type history struct {
 	Points map[string][]Point `json:"points"` // by span, the oldest first
 	Marks  []Mark             `json:"marks"`
 }
@@ -67,27 +67,27 @@ type Monitor struct {
 	marked  chan struct{}    // there is a mark to save
 
 	mu           sync.Mutex // guards what is below
-	past         past
-	began        map[string]reading // by span: where its next point begins
-	recent, hour []reading          // the oldest first; never empty
-	readings     int
+	history      history
+	began        map[string]snapshot // by span: where its next point begins
+	recent, hour []snapshot          // the oldest first; never empty
+	snapshots    int
 }
 
 // Open returns a Monitor with the past that a file has. Without one that it can read, the charts begin now.
 func Open(path string, metrics prometheus.Gatherer, log *slog.Logger, now func() time.Time) *Monitor {
-	m := &Monitor{metrics: metrics, path: path, log: log, now: now, marked: make(chan struct{}, 1), began: map[string]reading{}}
+	m := &Monitor{metrics: metrics, path: path, log: log, now: now, marked: make(chan struct{}, 1), began: map[string]snapshot{}}
 	text, err := os.ReadFile(path)
 	if err == nil {
-		err = json.Unmarshal(text, &m.past)
+		err = json.Unmarshal(text, &m.history)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		log.Warn("the earlier figures cannot be read, so the charts begin now", "file", path, "error", err)
 	}
-	if err != nil || m.past.Points == nil {
-		m.past = past{Points: map[string][]Point{}}
+	if err != nil || m.history.Points == nil {
+		m.history = history{Points: map[string][]Point{}}
 	}
 	first := m.read()
-	m.recent, m.hour = []reading{first}, []reading{first}
+	m.recent, m.hour = []snapshot{first}, []snapshot{first}
 	for span := range spans {
 		m.began[span] = first
 	}
@@ -101,13 +101,13 @@ func (m *Monitor) Run(stop <-chan struct{}) {
 	for {
 		select {
 		case <-stop:
-			m.note(true)
+			m.sample(true)
 			m.save()
 			return
 		case <-m.marked:
 			m.save()
 		case <-tick.C:
-			if m.note(false) {
+			if m.sample(false) {
 				m.save()
 			}
 		}
@@ -118,7 +118,7 @@ func (m *Monitor) Run(stop <-chan struct{}) {
 func (m *Monitor) Mark(what, name string, took time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.past.Marks = latest(m.past.Marks, Mark{m.now().UTC(), what, name, took.Milliseconds()}, maxMarks)
+	m.history.Marks = appendBounded(m.history.Marks, Mark{m.now().UTC(), what, name, took.Milliseconds()}, maxMarks)
 	select {
 	case m.marked <- struct{}{}:
 	default:
@@ -129,14 +129,14 @@ func (m *Monitor) Mark(what, name string, took time.Duration) {
 func (m *Monitor) Marks() []Mark {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.Clone(m.past.Marks)
+	return slices.Clone(m.history.Marks)
 }
 
 // A Report says how a server is.
 type Report struct {
 	At       time.Time `json:"at"`
 	Notices  []Notice  `json:"notices"`
-	Now      Figures   `json:"now"` // of the last half minute
+	Now      Stats     `json:"now"` // of the last half minute
 	BudgetMs int       `json:"budget_ms"`
 	Methods  []Method  `json:"methods"` // with a chart of the last hour, otherwise of the last half minute
 	Chart    *Chart    `json:"chart,omitempty"`
@@ -159,7 +159,7 @@ func (m *Monitor) Report(span string) (Report, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	lately := r.since(m.recent[0])
-	now, gone := lately.figures()
+	now, gone := lately.stats()
 	report := Report{At: r.at.UTC(), Now: now, BudgetMs: BudgetMs, Notices: append([]Notice{}, now.notices()...), Methods: lately.slowest()}
 	if now[SendMs] > BudgetMs { // Then the first notice says why.
 		report.Notices[0].Since = m.slowSince()
@@ -176,7 +176,7 @@ func (m *Monitor) Report(span string) (Report, error) {
 
 // slowSince returns the first slow point after the last quick one. m.mu is held.
 func (m *Monitor) slowSince() (since time.Time) {
-	for _, p := range slices.Backward(m.past.Points["hour"]) {
+	for _, p := range slices.Backward(m.history.Points["hour"]) {
 		if took, any := p.Figures[SendMs]; took > BudgetMs {
 			since = p.At
 		} else if any {
@@ -187,11 +187,11 @@ func (m *Monitor) slowSince() (since time.Time) {
 }
 
 // chart leaves out what a clock has written that was ahead. m.mu is held.
-func (m *Monitor) chart(span string, r reading) *Chart {
+func (m *Monitor) chart(span string, r snapshot) *Chart {
 	c := &Chart{From: r.at.Add(-maxPoints * spans[span]).UTC(), StepSeconds: spans[span].Seconds()}
 	outside := func(at time.Time) bool { return at.Before(c.From) || at.After(r.at) }
-	c.Points = slices.DeleteFunc(append([]Point{}, m.past.Points[span]...), func(p Point) bool { return outside(p.At) })
-	c.Marks = slices.DeleteFunc(append([]Mark{}, m.past.Marks...), func(k Mark) bool { return outside(k.At) })
+	c.Points = slices.DeleteFunc(append([]Point{}, m.history.Points[span]...), func(p Point) bool { return outside(p.At) })
+	c.Marks = slices.DeleteFunc(append([]Mark{}, m.history.Marks...), func(k Mark) bool { return outside(k.At) })
 	slices.SortStableFunc(c.Points, func(a, b Point) int { return a.At.Compare(b.At) })
 	if r.at.Sub(m.began[span].at) > every/2 {
 		c.Points = append(c.Points, r.point(m.began[span]))
@@ -199,37 +199,37 @@ func (m *Monitor) chart(span string, r reading) *Chart {
 	return c
 }
 
-func (r reading) point(began reading) Point {
-	figures, _ := r.since(began).figures()
-	return Point{r.at.UTC(), figures}
+func (sna snapshot) point(began snapshot) Point {
+	figures, _ := sna.since(began).stats()
+	return Point{sna.at.UTC(), figures}
 }
 
-func (m *Monitor) read() reading {
+func (m *Monitor) read() snapshot {
 	families, _ := m.metrics.Gather() // What has failed is missing, and reported as that.
 	return read(families, m.now())
 }
 
-// note takes a reading, and reports whether it is time to save. The last one ends a point of each span.
-func (m *Monitor) note(last bool) (due bool) {
+// sample takes a reading, and reports whether it is time to save. The last one ends a point of each span.
+func (m *Monitor) sample(last bool) (due bool) {
 	r := m.read()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.readings++
+	m.snapshots++
 	for span, step := range spans {
-		if last || m.readings%int(step/every) == 0 {
-			m.past.Points[span], m.began[span] = latest(m.past.Points[span], r.point(m.began[span]), maxPoints), r
+		if last || m.snapshots%int(step/every) == 0 {
+			m.history.Points[span], m.began[span] = appendBounded(m.history.Points[span], r.point(m.began[span]), maxPoints), r
 		}
 	}
-	m.recent = latest(m.recent, r, nowReadings)
-	if due = m.readings%keepEvery == 0; due {
-		m.hour = latest(m.hour, r, hourReadings)
+	m.recent = appendBounded(m.recent, r, nowReadings)
+	if due = m.snapshots%keepEvery == 0; due {
+		m.hour = appendBounded(m.hour, r, hourReadings)
 	}
 	return due
 }
 
 func (m *Monitor) save() {
 	m.mu.Lock()
-	text, err := json.Marshal(m.past)
+	text, err := json.Marshal(m.history)
 	m.mu.Unlock()
 	if err == nil {
 		err = keyfile.Replace(m.path, text)
@@ -239,7 +239,7 @@ func (m *Monitor) save() {
 	}
 }
 
-// latest appends an item, and keeps the last ones.
-func latest[T any](all []T, item T, most int) []T {
+// appendBounded appends an item, and keeps the last ones.
+func appendBounded[T any](all []T, item T, most int) []T {
 	return append(all[max(0, len(all)-most+1):], item)
 }

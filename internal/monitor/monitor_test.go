@@ -48,7 +48,7 @@ func (s *server) run(d time.Duration, took float64) {
 			s.seconds.WithLabelValues(sendMethod).Observe(took)
 		}
 		s.time = s.time.Add(every)
-		s.note(false)
+		s.sample(false)
 	}
 }
 
@@ -60,7 +60,7 @@ func (s *server) report(span string) Report {
 	return r
 }
 
-func TestASlowTimeLeavesTheFiguresAndStaysInTheChart(t *testing.T) {
+func TestReport_SlowPeriodRemainsOnlyInChart(t *testing.T) {
 	s := start(t, "", noon)
 	s.run(time.Minute, .15)
 	s.run(time.Minute, .0015)
@@ -70,15 +70,15 @@ func TestASlowTimeLeavesTheFiguresAndStaysInTheChart(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	s.run(2*time.Hour, .0015)
-	if r = s.report("hour"); r.Methods[0].P99Ms > 2 || len(s.past.Points["hour"]) != maxPoints || len(r.Chart.Marks) != 0 {
-		t.Errorf("two hours later: %v, %d points, marks %v", r.Methods, len(s.past.Points["hour"]), r.Chart.Marks)
+	if r = s.report("hour"); r.Methods[0].P99Ms > 2 || len(s.history.Points["hour"]) != maxPoints || len(r.Chart.Marks) != 0 {
+		t.Errorf("two hours later: %v, %d points, marks %v", r.Methods, len(s.history.Points["hour"]), r.Chart.Marks)
 	}
 	if day := s.report("day").Chart; day.Points[0].Figures[SendMs] < 100 || len(day.Marks) != 1 {
 		t.Errorf("the day begins with %v and has the marks %v", day.Points[0], day.Marks)
 	}
 }
 
-func TestChartsOutlastARestartAndADamagedFile(t *testing.T) {
+func TestChart_SurvivesRestartAndCorruptFile(t *testing.T) {
 	path, stopped := filepath.Join(t.TempDir(), "figures"), make(chan struct{})
 	close(stopped)
 	s := start(t, path, noon)
@@ -102,7 +102,7 @@ func TestChartsOutlastARestartAndADamagedFile(t *testing.T) {
 	}
 }
 
-func TestAMetricThatIsGoneIsReportedAndNotZero(t *testing.T) {
+func TestReport_MissingMetricIsNotZero(t *testing.T) {
 	s := start(t, "", noon)
 	for _, there := range []bool{true, false} {
 		r := s.report("")
@@ -113,8 +113,8 @@ func TestAMetricThatIsGoneIsReportedAndNotZero(t *testing.T) {
 	}
 }
 
-func TestNoticesSayWhyMessagesAreSlow(t *testing.T) {
-	for want, f := range map[string]Figures{
+func TestNotices_ExplainSlowMessages(t *testing.T) {
+	for want, f := range map[string]Stats{
 		"[]":                  {Messages: 1, Refused: 9, SendMs: 3, DiskMs: 2, CoresUsed: 2, Cores: 2},
 		"wait for the disk":   {SendMs: 490, DiskMs: 2, DiskWorstMs: 200, CoresUsed: .1, Cores: 2},
 		"processor is busy":   {SendMs: 90, DiskWorstMs: 30, CoresUsed: 1.9, Cores: 2},
@@ -131,13 +131,13 @@ func TestNoticesSayWhyMessagesAreSlow(t *testing.T) {
 	}
 }
 
-func TestATimeBeyondAllBucketsIsTheLastBound(t *testing.T) {
+func TestQuantile_OverflowReturnsLastBound(t *testing.T) {
 	if got := (histogram{1: 0, 5: 0, math.Inf(1): 3}).quantileMs(.99); got != 5000 {
 		t.Errorf("p99 = %v, want 5000", got)
 	}
 }
 
-func TestTheLogIsBounded(t *testing.T) {
+func TestLog_IsBounded(t *testing.T) {
 	var l Log
 	for size, want := range map[int]int{1: maxLogLines, maxLogBytes / 64: 64} {
 		for i := range 2 * maxLogLines {
@@ -149,7 +149,7 @@ func TestTheLogIsBounded(t *testing.T) {
 	}
 }
 
-func TestRepeatedLinesPushNothingOut(t *testing.T) {
+func TestLog_CollapsesRepeatedLines(t *testing.T) {
 	var l Log
 	log := slog.New(slog.NewJSONHandler(&l, nil))
 	log.Info("started")
@@ -161,7 +161,7 @@ func TestRepeatedLinesPushNothingOut(t *testing.T) {
 	}
 }
 
-func TestANoticeSaysSinceWhenMessagesAreSlow(t *testing.T) {
+func TestNotices_ReportStartOfSlowPeriod(t *testing.T) {
 	s := start(t, "", noon)
 	for _, took := range []float64{.15, .001, .15} {
 		s.run(5*time.Minute, took)
@@ -171,7 +171,7 @@ func TestANoticeSaysSinceWhenMessagesAreSlow(t *testing.T) {
 	}
 }
 
-func TestAProblemWithFilesThatNeedsTheOperatorIsNoticedForAnHour(t *testing.T) {
+func TestNotices_FileProblemLastsOneHour(t *testing.T) {
 	s := start(t, "", noon)
 	problems := promauto.With(s.registry).NewCounterVec(prometheus.CounterOpts{Name: fileProblems}, []string{"problem"})
 	others := len(s.report("").Notices)

@@ -29,29 +29,29 @@ const (
 )
 
 // notices says whether messages are slow, and why.
-func (f Figures) notices() (all []Notice) {
+func (s Stats) notices() (all []Notice) {
 	say := func(what, why, page string) { all = append(all, Notice{What: what, Why: why, Page: page}) }
-	took := fmt.Sprintf("The slowest in a hundred take %.0f ms. ", f[SendMs])
-	switch idle, known := f[CoresIdle]; {
-	case f[DiskHangsMs] > hangsMs:
-		say("The disk does not answer", fmt.Sprintf("A write has been waiting for %.0f s. Nothing is acknowledged until it ends.", f[DiskHangsMs]/1000), "storage")
-	case f[SendMs] <= BudgetMs:
-	case f[Stalls] > 0:
+	took := fmt.Sprintf("The slowest in a hundred take %.0f ms. ", s[SendMs])
+	switch idle, known := s[CoresIdle]; {
+	case s[DiskHangsMs] > hangsMs:
+		say("The disk does not answer", fmt.Sprintf("A write has been waiting for %.0f s. Nothing is acknowledged until it ends.", s[DiskHangsMs]/1000), "storage")
+	case s[SendMs] <= BudgetMs:
+	case s[Stalls] > 0:
 		say("Messages are slow: the store cannot keep up", took+"Writes wait while it sorts its files. A faster disk or a larger storage.mem_table_bytes helps.", "storage")
-	case f[CoresUsed] > busyCores*f[Cores] && f[Cores] > 0: // Then commits seem slow, too.
-		say("Messages are slow: the processor is busy", took+fmt.Sprintf("The server uses %.1f of %.0f cores.", f[CoresUsed], f[Cores]), "")
+	case s[CoresUsed] > busyCores*s[Cores] && s[Cores] > 0: // Then commits seem slow, too.
+		say("Messages are slow: the processor is busy", took+fmt.Sprintf("The server uses %.1f of %.0f cores.", s[CoresUsed], s[Cores]), "")
 	case known && idle < 1-busyCores:
-		say("Messages are slow: other programs keep the processor busy", took+fmt.Sprintf("No core of the machine is idle, and the server gets %.1f of them.", f[CoresUsed]), "")
-	case f[DiskWorstMs]*commitsOfSend > f[SendMs]:
-		say("Messages are slow: they wait for the disk", took+fmt.Sprintf("The slowest write took up to %.0f ms; a good disk needs less than 5. Look for other programs that use it, or move to a faster one.", f[DiskWorstMs]), "storage")
+		say("Messages are slow: other programs keep the processor busy", took+fmt.Sprintf("No core of the machine is idle, and the server gets %.1f of them.", s[CoresUsed]), "")
+	case s[DiskWorstMs]*commitsOfSend > s[SendMs]:
+		say("Messages are slow: they wait for the disk", took+fmt.Sprintf("The slowest write took up to %.0f ms; a good disk needs less than 5. Look for other programs that use it, or move to a faster one.", s[DiskWorstMs]), "storage")
 	default:
 		say("Messages are slow", took+"It is neither the disk nor the processor. Look at the machine's memory, and at a webhook that checks messages.", "webhooks")
 	}
-	if f[Refused] >= manyRefused && f[Messages] == 0 {
-		say("All messages are refused", fmt.Sprintf("None of the last %.0f was accepted.", f[Refused]), "log")
+	if s[Refused] >= manyRefused && s[Messages] == 0 {
+		say("All messages are refused", fmt.Sprintf("None of the last %.0f was accepted.", s[Refused]), "log")
 	}
-	if f[Overloaded] > 0 {
-		say("The server is overloaded", fmt.Sprintf("It has just refused %.0f calls, which clients send again.", f[Overloaded]), "")
+	if s[Overloaded] > 0 {
+		say("The server is overloaded", fmt.Sprintf("It has just refused %.0f calls, which clients send again.", s[Overloaded]), "")
 	}
 	return all
 }
@@ -65,9 +65,9 @@ var fileTroubles = []struct{ problem, what, why, page string }{
 }
 
 // fileNotices is for a reading of about an hour, because a lost file or a silent scanner shows only now and then.
-func (r reading) fileNotices() (all []Notice) {
+func (sna snapshot) fileNotices() (all []Notice) {
 	for _, t := range fileTroubles {
-		if n := r.counters[fileProblems+" "+t.problem]; n > 0 {
+		if n := sna.counters[fileProblems+" "+t.problem]; n > 0 {
 			all = append(all, Notice{What: t.what, Why: fmt.Sprintf("%s Times in the last hour: %.0f.", t.why, n), Page: t.page})
 		}
 	}

@@ -10,18 +10,18 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// A reading is the metrics at one moment, or what has changed between two.
-type reading struct {
-	at       time.Time
-	seconds  float64              // between the two
-	gauges   map[string]float64   // by name, added up over their labels
-	counters map[string]float64   // likewise
-	spreads  map[string]histogram // of histograms without labels
-	methods  map[string]calls     // only those that were called, over sockets and HTTP together
+// A snapshot is the metrics at one moment, or what has changed between two.
+type snapshot struct {
+	at         time.Time
+	seconds    float64                // between the two
+	gauges     map[string]float64     // by name, added up over their labels
+	counters   map[string]float64     // likewise
+	histograms map[string]histogram   // of histograms without labels
+	methods    map[string]methodCalls // only those that were called, over sockets and HTTP together
 }
 
-// calls are those of one method.
-type calls struct {
+// methodCalls are those of one method.
+type methodCalls struct {
 	took        histogram
 	ok, refused float64
 }
@@ -40,8 +40,8 @@ const (
 // fileProblems is not added up: a reading has its name, a space and the problem.
 const fileProblems = "kith_files_problems_total"
 
-func read(families []*dto.MetricFamily, at time.Time) reading {
-	r := reading{at: at, gauges: map[string]float64{}, counters: map[string]float64{}, spreads: map[string]histogram{}, methods: map[string]calls{}}
+func read(families []*dto.MetricFamily, at time.Time) snapshot {
+	r := snapshot{at: at, gauges: map[string]float64{}, counters: map[string]float64{}, histograms: map[string]histogram{}, methods: map[string]methodCalls{}}
 	for _, f := range families {
 		name := f.GetName()
 		for _, m := range f.Metric {
@@ -56,19 +56,19 @@ func read(families []*dto.MetricFamily, at time.Time) reading {
 			case m.Counter != nil:
 				r.counters[name] += m.Counter.GetValue()
 			case m.Histogram != nil && len(m.Label) == 0:
-				r.spreads[name], r.counters[name] = histogramOf(m.Histogram), m.Histogram.GetSampleSum()
+				r.histograms[name], r.counters[name] = histogramOf(m.Histogram), m.Histogram.GetSampleSum()
 			}
 		}
 	}
 	return r
 }
 
-func (r reading) addCalls(m *dto.Metric) {
+func (sna snapshot) addCalls(m *dto.Metric) {
 	method, code, n := label(m, "method"), label(m, "code"), m.Counter.GetValue()
 	if n == 0 && m.Histogram.GetSampleCount() == 0 || !strings.Contains(method, ".") { // Without a dot it is a page.
 		return
 	}
-	c := r.methods[method]
+	c := sna.methods[method]
 	switch {
 	case m.Histogram != nil:
 		c.took = c.took.plus(1, histogramOf(m.Histogram))
@@ -77,7 +77,7 @@ func (r reading) addCalls(m *dto.Metric) {
 	case code != "204": // That answers a browser which asks whether it may call.
 		c.refused += n
 	}
-	r.methods[method] = c
+	sna.methods[method] = c
 }
 
 func label(m *dto.Metric, name string) string {
@@ -90,18 +90,18 @@ func label(m *dto.Metric, name string) string {
 }
 
 // since returns what has happened after an earlier reading. Gauges keep their values.
-func (r reading) since(before reading) reading {
-	d := read(nil, r.at)
-	d.seconds, d.gauges = max(r.at.Sub(before.at).Seconds(), time.Millisecond.Seconds()), r.gauges
-	for name, n := range r.counters {
+func (sna snapshot) since(before snapshot) snapshot {
+	d := read(nil, sna.at)
+	d.seconds, d.gauges = max(sna.at.Sub(before.at).Seconds(), time.Millisecond.Seconds()), sna.gauges
+	for name, n := range sna.counters {
 		d.counters[name] = n - before.counters[name]
 	}
-	for name, h := range r.spreads {
-		d.spreads[name] = h.plus(-1, before.spreads[name])
+	for name, h := range sna.histograms {
+		d.histograms[name] = h.plus(-1, before.histograms[name])
 	}
-	for name, c := range r.methods {
+	for name, c := range sna.methods {
 		was := before.methods[name]
-		d.methods[name] = calls{c.took.plus(-1, was.took), c.ok - was.ok, c.refused - was.refused}
+		d.methods[name] = methodCalls{c.took.plus(-1, was.took), c.ok - was.ok, c.refused - was.refused}
 	}
 	return d
 }

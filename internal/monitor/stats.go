@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// Figures are what an operator wants to know, by name. One that is not known is missing, and never 0.
-type Figures map[string]float64
+// Stats are what an operator wants to know, by name. One that is not known is missing, and never 0.
+type Stats map[string]float64
 
 // The names of the figures. Durations are the 99th percentile.
 const (
@@ -38,15 +38,15 @@ const (
 // sources say how each figure is computed from a metric.
 var sources = []struct {
 	figure, metric string
-	of             func(r reading, metric string) float64
+	of             func(r snapshot, metric string) float64
 }{
 	{Connected, "kith_gateway_sessions", level},
-	{Messages, socketCalls, func(r reading, _ string) float64 { return r.methods[sendMethod].ok / r.seconds }},
-	{Refused, socketCalls, func(r reading, _ string) float64 { return r.methods[sendMethod].refused }},
-	{SendMs, socketSeconds, func(r reading, _ string) float64 { return r.methods[sendMethod].took.quantileMs(.99) }},
-	{DiskMs, commitSeconds, func(r reading, metric string) float64 { return r.spreads[metric].quantileMs(.99) }},
-	{DiskWorstMs, commitSeconds, func(r reading, metric string) float64 { return r.spreads[metric].quantileMs(1) }},
-	{DiskHangsMs, "kith_storage_commit_running_seconds", func(r reading, metric string) float64 { return 1000 * level(r, metric) }},
+	{Messages, socketCalls, func(r snapshot, _ string) float64 { return r.methods[sendMethod].ok / r.seconds }},
+	{Refused, socketCalls, func(r snapshot, _ string) float64 { return r.methods[sendMethod].refused }},
+	{SendMs, socketSeconds, func(r snapshot, _ string) float64 { return r.methods[sendMethod].took.quantileMs(.99) }},
+	{DiskMs, commitSeconds, func(r snapshot, metric string) float64 { return r.histograms[metric].quantileMs(.99) }},
+	{DiskWorstMs, commitSeconds, func(r snapshot, metric string) float64 { return r.histograms[metric].quantileMs(1) }},
+	{DiskHangsMs, "kith_storage_commit_running_seconds", func(r snapshot, metric string) float64 { return 1000 * level(r, metric) }},
 	{Stalls, "kith_storage_write_stalls_total", increase},
 	{Waiting, "kith_host_unreleased", level},
 	{Overloaded, "kith_host_overloaded_total", increase},
@@ -59,18 +59,18 @@ var sources = []struct {
 	{FileBytes, "kith_files_stored_bytes", level},
 }
 
-func level(r reading, metric string) float64    { return r.gauges[metric] }
-func increase(r reading, metric string) float64 { return r.counters[metric] }
-func rate(r reading, metric string) float64     { return r.counters[metric] / r.seconds }
+func level(r snapshot, metric string) float64    { return r.gauges[metric] }
+func increase(r snapshot, metric string) float64 { return r.counters[metric] }
+func rate(r snapshot, metric string) float64     { return r.counters[metric] / r.seconds }
 
-// figures returns the figures, and the metrics that the server should have and does not.
-func (r reading) figures() (all Figures, gone []string) {
-	all = Figures{}
+// stats returns the figures, and the metrics that the server should have and does not.
+func (sna snapshot) stats() (all Stats, gone []string) {
+	all = Stats{}
 	for _, s := range sources {
-		_, gauge := r.gauges[s.metric]
-		if _, counter := r.counters[s.metric]; !gauge && !counter {
+		_, gauge := sna.gauges[s.metric]
+		if _, counter := sna.counters[s.metric]; !gauge && !counter {
 			gone = append(gone, s.metric)
-		} else if v := s.of(r, s.metric); !math.IsNaN(v) {
+		} else if v := s.of(sna, s.metric); !math.IsNaN(v) {
 			all[s.figure] = rounded(v)
 		}
 	}
@@ -89,9 +89,9 @@ type Method struct {
 }
 
 // slowest returns the methods that were called, the slowest first.
-func (r reading) slowest() []Method {
+func (sna snapshot) slowest() []Method {
 	all := []Method{}
-	for name, c := range r.methods {
+	for name, c := range sna.methods {
 		m := Method{Name: name, Calls: int(c.ok + c.refused), Refused: int(c.refused)}
 		if p50 := c.took.quantileMs(.5); !math.IsNaN(p50) {
 			m.P50Ms, m.P99Ms = rounded(p50), rounded(c.took.quantileMs(.99))

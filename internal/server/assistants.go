@@ -16,7 +16,7 @@ func (n *Node) openAssistants(registry *entity.Registry) (err error) {
 	for name, t := range n.Config.Tenants {
 		tenants[name] = t.Review
 	}
-	n.assist, err = assistants.New(assistants.Deps{
+	n.assistants, err = assistants.New(assistants.Deps{
 		Registry: registry, Secret: n.DB.Secret(), Assistants: n.Config.Assistants, Tenants: tenants, Log: n.Log, Metrics: n.Metrics,
 		Reviewers: n.reviewersOf,
 	})
@@ -25,7 +25,7 @@ func (n *Node) openAssistants(registry *entity.Registry) (err error) {
 
 // reviewersOf returns the names of a tenant's reviewers that are not on this machine, as its register has them.
 func (n *Node) reviewersOf(tenant entity.Tenant) (names []string) {
-	for _, p := range n.register(tenant).Parties {
+	for _, p := range n.processorRegister(tenant).Parties {
 		if p.Use != processors.Moderation && p.Use != processors.Reviewer {
 			continue
 		}
@@ -41,10 +41,10 @@ func (n *Node) openTranslations() (err error) {
 	tenants := map[entity.Tenant]translate.Tenant{}
 	for name := range n.Config.Tenants {
 		number, _ := n.Host.Tenant(name) // All tenants got one at the start.
-		tenants[number] = n.Config.Translating(name)
+		tenants[number] = n.Config.TranslationConfig(name)
 	}
 	n.translations, err = translate.New(translate.Deps{
-		Registry: n.Host.Registry, Node: n.Host, Depot: n.Depot, Register: n.register, Reviewer: n.assist.Reviewer, Steady: steady, Log: n.Log,
+		Registry: n.Host.Registry, Node: n.Host, Files: n.Files, Register: n.processorRegister, Reviewer: n.assistants.Reviewer, Steady: monotonicNow, Log: n.Log,
 	}, tenants)
 	return err
 }

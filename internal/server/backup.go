@@ -131,7 +131,7 @@ func (o Operator) copyAll(dir string) (done httpapi.BackupFiles, err error) {
 	if o.Config.Files.S3.Set() {
 		return httpapi.BackupFiles{InS3: true}, o.DB.Checkpoint(dir)
 	}
-	err = o.Depot.WithoutDeletions(func(ctx context.Context) error {
+	err = o.Files.WithoutDeletions(func(ctx context.Context) error {
 		err := o.DB.Checkpoint(dir)
 		if err == nil {
 			done, err = o.copyObjects(ctx, dir)
@@ -166,14 +166,14 @@ func (o Operator) copyObjects(ctx context.Context, dir string) (done httpapi.Bac
 			return nil // An unfinished upload begins again after a restore.
 		}
 		if o.Host.Clustered() {
-			_, _ = o.files.Fetch(ctx, name, want, object.MatchesHash) // If it is still missing, it is counted.
+			_, _ = o.clusterFiles.Fetch(ctx, name, want, object.MatchesHash) // If it is still missing, it is counted.
 		}
 		bytes, err := mirror.Add(ctx, name)
 		if err == nil && bytes == want && !mirror.Linked(name) { // Older links have the same damage, but older copies may be whole.
 			err = files.Verify(ctx, mirror.Copies(), name, want, object.MatchesHash)
 		}
 		switch {
-		case errors.Is(err, objects.ErrNotFound) || errors.Is(err, files.ErrCorrupt) || err == nil && (bytes != want || o.Depot.IsCorrupt(name)):
+		case errors.Is(err, objects.ErrNotFound) || errors.Is(err, files.ErrCorrupt) || err == nil && (bytes != want || o.Files.IsCorrupt(name)):
 			done.Lost++
 		case err != nil:
 			return err

@@ -26,8 +26,8 @@ func (n *Node) AwaitClock() {
 	}
 }
 
-// likelyTime returns the time that other machines most likely have.
-func (n *Node) likelyTime() time.Time {
+// estimatedTime returns the time that other machines most likely have.
+func (n *Node) estimatedTime() time.Time {
 	if n.Host.ClockOffset() == 0 {
 		return time.Now()
 	}
@@ -39,20 +39,20 @@ func (n *Node) likelyTime() time.Time {
 
 var opened = time.Now()
 
-// steady is the clock for connections and rate limits. It cannot be set, so a jump of the
+// monotonicNow is the clock for connections and rate limits. It cannot be set, so a jump of the
 // machine's clock does not affect them.
-func steady() time.Time { return opened.Add(time.Since(opened)) }
+func monotonicNow() time.Time { return opened.Add(time.Since(opened)) }
 
-// lasting converts the expiry of tokens to the time of steady.
-type lasting struct {
+// monotonicVerifier converts the expiry of tokens to the time of steady.
+type monotonicVerifier struct {
 	*auth.Cache
 	now func() time.Time
 }
 
 // Verify implements the interface of the Cache.
-func (l lasting) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
-	caller, lease, err := l.Cache.Verify(token)
-	lease.Expires = steady().Add(lease.Expires.Sub(l.now()))
+func (v monotonicVerifier) Verify(token string) (entity.Caller, auth.Lease, *entity.Error) {
+	caller, lease, err := v.Cache.Verify(token)
+	lease.Expires = monotonicNow().Add(lease.Expires.Sub(v.now()))
 	return caller, lease, err
 }
 

@@ -42,10 +42,10 @@ func (n *Node) newHost(registry *entity.Registry, hub *session.Hub) *cluster.Nod
 		Settings: n.Config.Cluster, Folders: n.Config.ClusterFolders(), DB: n.DB, Version: Version, Sessions: hub,
 		OnLead: n.lead, OnStepDown: n.yield, Describe: func() cluster.NodeInfo { return n.about(hub) },
 		OnReconnect: func() {
-			n.stock.doubts.Add(1)
+			n.fileSync.requested.Add(1)
 			select {
-			case n.met <- struct{}{}:
-			default: // keepUp has been told.
+			case n.peerConnected <- struct{}{}:
+			default: // syncWithPeers has been told.
 			}
 		},
 		Fail: func(err error) { n.Failed <- err },
@@ -66,12 +66,12 @@ func (n *Node) lead(ctx context.Context, h *host.Host) {
 func (n *Node) yield() {
 	n.Webhooks.Yield()
 	n.push.Yield()
-	n.assist.Yield()
+	n.assistants.Yield()
 }
 
 func (n *Node) about(hub *session.Hub) cluster.NodeInfo {
 	about := cluster.NodeInfo{
-		Settings: n.settingsHash, FilesAt: n.stock.at.Load(), HasFiles: n.stock.whole(), Connections: hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
+		Settings: n.settingsHash, FilesAt: n.fileSync.at.Load(), HasFiles: n.fileSync.isComplete(), Connections: hub.Sessions(), FreeBytes: n.DB.FreeBytes(),
 	}
 	for _, m := range n.Console.Monitor.Marks() {
 		if m.What == monitor.Backup {
@@ -107,74 +107,76 @@ func (n *Node) deriveKeys() (err error) {
 	return err
 }
 
-// shareLinks lets a link to a file work on every node.
-func (n *Node) shareLinks() error {
+// shareLinkKey lets a link to a file work on every node.
+func (n *Node) shareLinkKey() error {
 	if key := n.Host.SharedKey("links to files"); key != nil {
-		return n.Door.SetLinkKey(key)
+		return n.HTTP.SetLinkKey(key)
 	}
 	return nil
 }
 
-// A stock says whether a node has all files.
-type stock struct {
-	doubts, answered atomic.Uint64 // counts the occasions on which it may have missed one; and those that a look has followed
-	at               atomic.Uint64 // as cluster.NodeInfo.FilesAt
+// A fileSyncState says whether a node has all files.
+type fileSyncState struct {
+	requested, completed atomic.Uint64 // counts the occasions on which it may have missed one; and those that a look has followed
+	at                   atomic.Uint64 // as cluster.NodeInfo.FilesAt
 }
 
-func (s *stock) whole() bool { return s.at.Load() > 0 && s.answered.Load() == s.doubts.Load() }
+func (s *fileSyncState) isComplete() bool {
+	return s.at.Load() > 0 && s.completed.Load() == s.requested.Load()
+}
 
-// take returns what to call when a look has found or fetched all files.
-func (s *stock) take(doubts, entry uint64) (hasAll func()) {
+// begin returns what to call when a look has found or fetched all files.
+func (s *fileSyncState) begin(requested, entry uint64) (hasAll func()) {
 	return func() {
 		s.at.Store(entry)
-		s.answered.Store(doubts)
+		s.completed.Store(requested)
 	}
 }
 
 // The rest after a look at all files is ten times as long as the look, within these bounds. Operators wait for the next one.
-const leastKeepUpRest, maxKeepUpRest = 500 * time.Millisecond, 10 * time.Second
+const minSyncPause, maxSyncPause = 500 * time.Millisecond, 10 * time.Second
 
-// keepUp gets the files and the erasures that this node has missed, and deletes the files that others have deleted
+// syncWithPeers gets the files and the erasures that this node has missed, and deletes the files that others have deleted
 // meanwhile: whenever it meets another node, and every hour. It ends when the node stops.
-func (n *Node) keepUp() {
+func (n *Node) syncWithPeers() {
 	ctx, cancel := n.untilDraining()
 	defer cancel()
-	for wait := tidyEvery; ; {
+	for wait := cleanupInterval; ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-n.met:
+		case <-n.peerConnected:
 		case <-time.After(wait):
 		}
 		if !n.Host.Clustered() {
 			continue
 		}
-		doubts := n.stock.doubts.Load()
+		requested := n.fileSync.requested.Load()
 		began, err := time.Now(), n.Host.CatchUp()
 		if wait = time.Second; err != nil {
 			continue
 		}
-		if wait, err = tidyEvery, errors.Join(n.Erasures.share(), n.mendFiles(ctx, doubts)); err != nil && ctx.Err() == nil {
+		if wait, err = cleanupInterval, errors.Join(n.Erasures.sendToPeers(), n.repairFiles(ctx, requested)); err != nil && ctx.Err() == nil {
 			wait = time.Minute
 			n.Log.Warn("this node may lack files, or have some that were deleted; that is tried again in a minute", "error", err)
 		}
-		n.linger(min(max(leastKeepUpRest, 10*time.Since(began)), maxKeepUpRest))
+		n.sleep(min(max(minSyncPause, 10*time.Since(began)), maxSyncPause))
 	}
 }
 
-// mendFiles makes the folder of objects what the rows say. doubts are those from before the rows caught up.
-func (n *Node) mendFiles(ctx context.Context, doubts uint64) error {
-	hasAll := n.stock.take(doubts, n.Host.Applied())
+// repairFiles makes the folder of objects what the rows say. doubts are those from before the rows caught up.
+func (n *Node) repairFiles(ctx context.Context, requested uint64) error {
+	hasAll := n.fileSync.begin(requested, n.Host.Applied())
 	if n.Config.Files.S3.Set() {
 		hasAll()
-		return n.Depot.DeleteStaleUploads(n.unfinishedUploads)
+		return n.Files.DeleteStaleUploads(n.unfinishedUploads)
 	}
 	fetched, failed := int64(0), error(nil)
 	err := feature.Objects(n.Host.Registry, n.DB, func(o feature.Object) error {
 		if o.Bytes == 0 {
 			return ctx.Err()
 		}
-		switch got, err := n.mendObject(ctx, o); {
+		switch got, err := n.repairObject(ctx, o); {
 		case errors.Is(err, objects.ErrNotFound): // It was deleted meanwhile, or `kith files check` reports it.
 		case err != nil:
 			failed = err
@@ -197,19 +199,19 @@ func (n *Node) mendFiles(ctx context.Context, doubts uint64) error {
 	if fetched+checked.Deleted > 0 {
 		n.Log.Info("the files of this node are those of the cluster again", "fetched", fetched, "deleted", checked.Deleted)
 	}
-	return errors.Join(failed, err, n.Depot.DeleteStaleUploads(n.unfinishedUploads))
+	return errors.Join(failed, err, n.Files.DeleteStaleUploads(n.unfinishedUploads))
 }
 
-// mendObject gets an object from another node, if it is missing here or known to be damaged.
-func (n *Node) mendObject(ctx context.Context, o feature.Object) (fetched bool, err error) {
+// repairObject gets an object from another node, if it is missing here or known to be damaged.
+func (n *Node) repairObject(ctx context.Context, o feature.Object) (fetched bool, err error) {
 	name, bytes := files.Name(o.Tenant, o.Name), int64(o.Bytes)
-	if !n.Depot.IsCorrupt(name) || o.MatchesHash == nil {
-		return n.files.Fetch(ctx, name, bytes, o.MatchesHash)
+	if !n.Files.IsCorrupt(name) || o.MatchesHash == nil {
+		return n.clusterFiles.Fetch(ctx, name, bytes, o.MatchesHash)
 	}
-	if err := n.files.Replace(ctx, name, bytes, o.MatchesHash); err != nil {
+	if err := n.clusterFiles.Replace(ctx, name, bytes, o.MatchesHash); err != nil {
 		return false, err
 	}
-	return true, n.Depot.Reread(name, bytes, o.MatchesHash, &files.Finding{}) // This ends the warning.
+	return true, n.Files.Reread(name, bytes, o.MatchesHash, &files.Finding{}) // This ends the warning.
 }
 
 // Cluster implements httpapi.Admin.
@@ -221,7 +223,7 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 		}
 		invitation, err := o.Host.Invite(req.Listen)
 		if err == nil {
-			err = o.shareLinks()
+			err = o.shareLinkKey()
 		}
 		return httpapi.Invitation{Join: invitation}, err
 	case httpapi.ClusterCheck:
@@ -241,11 +243,11 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 	return o.Host.StatusNow(), err
 }
 
-// here is for the followers of the journal, which run on the leader: their queries need not ask the other nodes.
-type here struct{ *cluster.Node }
+// localSubmitter is for the followers of the journal, which run on the leader: their queries need not ask the other nodes.
+type localSubmitter struct{ *cluster.Node }
 
 // Submit implements inward.Submitter.
-func (h here) Submit(c *entity.Call, done func(entity.Result)) { h.SubmitLocal(c, done) }
+func (s localSubmitter) Submit(c *entity.Call, done func(entity.Result)) { s.SubmitLocal(c, done) }
 
 // Recover makes the data folder of a stopped node a cluster of one, if agree returns nil.
 func Recover(cfg config.Config, log *slog.Logger, agree func(cluster.Recovery) error) error {

@@ -27,15 +27,15 @@ func (n *Node) openConsole(socket string) httpapi.Console {
 		Server: console.Server{
 			Name: cmp.Or(n.Config.Cluster.Name, machine), Version: Version, Started: time.Now().UTC(), Tenants: slices.Sorted(maps.Keys(n.Config.Tenants)), Socket: socket, Mailbox: n.Config.Mailbox != nil,
 		},
-		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.logged, Webhooks: n.Webhooks, Depot: n.Depot, BackupDir: n.BackupDir, Settings: n.settings, Mailbox: n.Config.Mailbox,
+		Host: n.Host, Admin: Operator{n}, Notices: n.Notices, Log: n.recentLog, Webhooks: n.Webhooks, Files: n.Files, BackupDir: n.BackupDir, Settings: n.settings, Mailbox: n.Config.Mailbox,
 		Monitor: monitor.Open(filepath.Join(n.Config.DataDir, datadir.FiguresFile), n.Metrics, n.Log, time.Now),
 	}
-	return httpapi.Console{Files: web.Console(), Handlers: n.Console.Questions(), Now: steady}
+	return httpapi.Console{Files: web.Console(), Handlers: n.Console.Handlers(), Now: monotonicNow}
 }
 
 // Notices returns what is wrong with the process and its configuration.
 func (n *Node) Notices() (all []monitor.Notice) {
-	for _, check := range n.checks() {
+	for _, check := range n.readinessChecks() {
 		if err := check.Ready(); err != nil {
 			all = append(all, monitor.Notice{What: "The check “" + check.Name + "” fails", Why: "It says: " + err.Error() + ".", Page: "log"})
 		}

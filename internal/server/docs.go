@@ -12,7 +12,7 @@ func docsOf(c config.Config, registry *entity.Registry) httpapi.Docs {
 	if !c.Docs {
 		return nil
 	}
-	server := docs.Server{Registry: registry, Development: c.PublicDoor() == "" && len(c.TrustedProxies) == 0}
+	server := docs.Server{Registry: registry, Development: c.PublicListener() == "" && len(c.TrustedProxies) == 0}
 	for _, t := range c.Tenants {
 		server.Policies = append(server.Policies, &t.Policy)
 		server.Development = server.Development && t.Policy.Name == config.DemoProfile

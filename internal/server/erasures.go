@@ -27,7 +27,7 @@ import (
 // All lines that wait are written together. With a write for each, hundreds of erasures on a slow disk
 // asked again faster than they were answered.
 type erasureList struct {
-	webhooks      adviser
+	webhooks      tenantBackend
 	data, backups string      // the folders with the copies
 	db            *storage.DB // knows the names of tenants
 	purger        *purger
@@ -37,15 +37,15 @@ type erasureList struct {
 	applied atomic.Bool // the start is over: all people in the list are erased
 	written sync.Map    // the lines that this process has made durable, for erasures that ask again
 
-	mu      sync.Mutex        // guards the fields below
-	lines   []datadir.Erasure // for the next write
-	waiting []chan listing    // for the next write
+	mu      sync.Mutex                // guards the fields below
+	lines   []datadir.Erasure         // for the next write
+	waiting []chan erasureWriteResult // for the next write
 	writing bool
 	failure error // of the last write
 }
 
-// An adviser stands for the servers of tenants.
-type adviser interface {
+// An tenantBackend stands for the servers of tenants.
+type tenantBackend interface {
 	host.ExternalResolver
 	Wants(entity.Tenant) bool // to hear of events
 }
@@ -88,7 +88,7 @@ func (l *erasureList) add(t entity.Tenant, req *pb.RecordErasureRequest) error {
 		return nil
 	}
 	if err = l.update(line); err == nil {
-		l.purger.hurry()
+		l.purger.noteErasure()
 		err = l.toOthers([]datadir.Erasure{line})
 	}
 	if err == nil {
@@ -97,18 +97,18 @@ func (l *erasureList) add(t entity.Tenant, req *pb.RecordErasureRequest) error {
 	return err
 }
 
-// take adds the lines of another node.
-func (l *erasureList) take(lines []datadir.Erasure) error {
+// addFromPeer adds the lines of another node.
+func (l *erasureList) addFromPeer(lines []datadir.Erasure) error {
 	before := l.merge(nil)
 	after := l.merge(lines)
 	if len(after.people) > len(before.people) {
-		l.purger.hurry()
+		l.purger.noteErasure()
 	}
 	return cmp.Or(after.unread, after.unwritten)
 }
 
-// share gives all lines to the other nodes, which may have been away.
-func (l *erasureList) share() error {
+// sendToPeers gives all lines to the other nodes, which may have been away.
+func (l *erasureList) sendToPeers() error {
 	list := l.merge(nil)
 	if list.unread != nil || len(list.people) == 0 {
 		return list.unread
@@ -142,14 +142,14 @@ func (l *erasureList) update(lines ...datadir.Erasure) error {
 	return cmp.Or(done.unread, done.unwritten)
 }
 
-// A listing is the result of a write.
-type listing struct {
+// A erasureWriteResult is the result of a write.
+type erasureWriteResult struct {
 	people            []datadir.Erasure // all lines
 	unread, unwritten error
 }
 
-func (l *erasureList) merge(lines []datadir.Erasure) listing {
-	done := make(chan listing, 1) // There is one result.
+func (l *erasureList) merge(lines []datadir.Erasure) erasureWriteResult {
+	done := make(chan erasureWriteResult, 1) // There is one result.
 	l.mu.Lock()
 	l.lines, l.waiting = append(l.lines, lines...), append(l.waiting, done)
 	if !l.writing {
@@ -177,17 +177,17 @@ func (l *erasureList) writeAll() {
 }
 
 // write reads the copies each time, because a disk may have been mounted or exchanged since.
-func (l *erasureList) write(lines []datadir.Erasure) listing {
-	people, err := datadir.ReadErased(append(datadir.ListsIn(l.data), filepath.Join(l.backups, datadir.ErasedFile))...)
+func (l *erasureList) write(lines []datadir.Erasure) erasureWriteResult {
+	people, err := datadir.ReadErased(append(datadir.ErasureListsIn(l.data), filepath.Join(l.backups, datadir.ErasedFile))...)
 	if err != nil {
-		return listing{unread: l.report(err)}
+		return erasureWriteResult{unread: l.report(err)}
 	}
 	starting := !l.applied.Load()
 	if starting {
-		lines = slices.DeleteFunc(lines, func(e datadir.Erasure) bool { return slices.ContainsFunc(people, e.Repeats) })
+		lines = slices.DeleteFunc(lines, func(e datadir.Erasure) bool { return slices.ContainsFunc(people, e.IsReapplied) })
 	}
-	people = datadir.EachOnce(append(people, lines...))
-	return listing{people: people, unwritten: l.replace(people, starting)}
+	people = datadir.Deduplicate(append(people, lines...))
+	return erasureWriteResult{people: people, unwritten: l.replace(people, starting)}
 }
 
 // replace writes both copies.
@@ -216,9 +216,9 @@ func (l *erasureList) report(err error) error {
 	return err
 }
 
-// eraseAgain erases the people in the list whom the store still has, because it was restored or
+// reapplyErasures erases the people in the list whom the store still has, because it was restored or
 // copied from an earlier state. It returns when nothing of them is left. The store of a member of a cluster never is.
-func (n *Node) eraseAgain() error {
+func (n *Node) reapplyErasures() error {
 	defer n.Erasures.applied.Store(true)
 	list := n.Erasures.merge(nil)
 	if list.unread != nil || n.Host.Clustered() { // That it cannot be written is reported, and a server starts on a full disk, too.
@@ -227,7 +227,7 @@ func (n *Node) eraseAgain() error {
 	store, begun := n.Erasures.store(), 0
 	for _, e := range list.people {
 		tenant, ok := n.Host.Tenant(e.Tenant)
-		if !ok || !e.Of(store) {
+		if !ok || !e.AppliesTo(store) {
 			continue // Nobody can see them here.
 		}
 		reply, err := n.CallAs(entity.Caller{Tenant: tenant, Number: e.User}, "Accounts.Erase", &pb.EraseAccountRequest{Before: e.At, ClaimedAt: e.ClaimedAt})
@@ -247,7 +247,7 @@ func (n *Node) eraseAgain() error {
 		return nil
 	}
 	n.Log.Info("the store has people who were erased since; the server starts when they are erased again", "people", begun)
-	settle(n.Host.Leading().Settled, settleFor, n.Log)
+	waitUntilIdle(n.Host.Leading().Settled, settleFor, n.Log)
 	return nil
 }
 
@@ -262,10 +262,10 @@ const (
 // from other work, which may be stuck.
 const finishFor = 3 * time.Second
 
-// settle waits until no work is left. To serve earlier could show what erased people wrote.
-func settle(settled func() bool, patience time.Duration, log *slog.Logger) {
+// waitUntilIdle waits until no work is left. To serve earlier could show what erased people wrote.
+func waitUntilIdle(settled func() bool, waitTimeout time.Duration, log *slog.Logger) {
 	for since := time.Now(); !settled(); time.Sleep(settleEvery) {
-		if time.Since(since) >= patience {
+		if time.Since(since) >= waitTimeout {
 			log.Error("the server does not start until the work in the backup has ended; earlier lines of the log may say what fails")
 			since = time.Now()
 		}

@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-func TestARestoredServerSaysWhyItWaitsAndGoesOnWaiting(t *testing.T) {
+func TestReapplyErasures_LogsReasonAndKeepsWaiting(t *testing.T) {
 	var logged strings.Builder
 	looks := 0
-	settle(func() bool { looks++; return looks == 3 }, 0, slog.New(slog.NewTextHandler(&logged, nil)))
+	waitUntilIdle(func() bool { looks++; return looks == 3 }, 0, slog.New(slog.NewTextHandler(&logged, nil)))
 	if looks != 3 || !strings.Contains(logged.String(), "does not start until") {
 		t.Errorf("it has looked %d times and logged %q, want 3 times and a reason", looks, &logged)
 	}

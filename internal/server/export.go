@@ -18,11 +18,11 @@ import (
 type Exporter struct{ *Node }
 
 // Permit implements httpapi.Exporter.
-func (e Exporter) Permit(who entity.Caller) error { return e.take(who, &pb.TakeExportRequest{}) }
+func (e Exporter) Permit(who entity.Caller) error { return e.beginExport(who, &pb.TakeExportRequest{}) }
 
 // Export implements httpapi.Exporter.
 func (e Exporter) Export(to io.Writer, who entity.Caller, language string, allowed func() error) error {
-	return e.write(to, who, language, func(v *entity.View) error {
+	return e.writeExport(to, who, language, func(v *entity.View) error {
 		if err := allowed(); err != nil {
 			return err
 		}
@@ -34,8 +34,8 @@ func (e Exporter) Export(to io.Writer, who entity.Caller, language string, allow
 	})
 }
 
-// take tells a person's devices about a copy, or returns why there is none.
-func (n *Node) take(who entity.Caller, req *pb.TakeExportRequest) error {
+// beginExport tells a person's devices about a copy, or returns why there is none.
+func (n *Node) beginExport(who entity.Caller, req *pb.TakeExportRequest) error {
 	_, err := n.CallAs(who, "Accounts.TakeExport", req)
 	return err
 }
@@ -46,14 +46,14 @@ const (
 	busyTries = 120
 )
 
-// write writes the copy of everything about a person. It calls allowed for each page.
-func (n *Node) write(to io.Writer, who entity.Caller, language string, allowed func(v *entity.View) error) error {
+// writeExport writes the copy of everything about a person. It calls allowed for each page.
+func (n *Node) writeExport(to io.Writer, who entity.Caller, language string, allowed func(v *entity.View) error) error {
 	if !slices.Contains(export.Languages, language) {
 		language = export.Languages[0]
 	}
 	source := func(look func(v *entity.View)) error {
 		var refused error
-		err := n.patiently(func() error {
+		err := n.retryTransient(func() error {
 			if busy := n.Host.WithView(who, func(v *entity.View) {
 				if refused = allowed(v); refused == nil {
 					look(v)
@@ -65,48 +65,48 @@ func (n *Node) write(to io.Writer, who entity.Caller, language string, allowed f
 		}, isBusy)
 		return cmp.Or(err, refused)
 	}
-	fetch := func(place *pb.FilePlace) (*export.Fetched, error) {
-		return n.fetchForCopy(who, place, func() error { return source(func(*entity.View) {}) })
+	fetch := func(place *pb.FilePlace) (*export.OpenFile, error) {
+		return n.fetchForExport(who, place, func() error { return source(func(*entity.View) {}) })
 	}
 	return export.Archive{Who: who, Language: language, At: n.Host.Now(), Source: source, Fetch: fetch}.Write(to)
 }
 
-// fetchForCopy opens a file as a download does. It waits for a place among the transfers, but not for a store
+// fetchForExport opens a file as a download does. It waits for a place among the transfers, but not for a store
 // that is down. allowed is called twice a second.
-func (n *Node) fetchForCopy(who entity.Caller, place *pb.FilePlace, allowed func() error) (fetched *export.Fetched, err error) {
-	err = n.patiently(func() error {
-		f, err := n.Depot.Find(who, place, files.Original)
+func (n *Node) fetchForExport(who entity.Caller, place *pb.FilePlace, allowed func() error) (fetched *export.OpenFile, err error) {
+	err = n.retryTransient(func() error {
+		f, err := n.Files.Find(who, place, files.Original)
 		if err != nil {
 			return err
 		}
 		body, err := f.Open(0, f.Bytes, allowed)
 		if err == nil {
-			fetched = &export.Fetched{ReadCloser: losable{body}, Kind: f.Kind, Mime: f.Mime, Name: f.Name}
+			fetched = &export.OpenFile{ReadCloser: exportFileReader{body}, Kind: f.Kind, Mime: f.Mime, Name: f.Name}
 		}
 		return err
-	}, func(err error) bool { return isBusy(err) && n.Depot.Warning() == nil })
+	}, func(err error) bool { return isBusy(err) && n.Files.Warning() == nil })
 	if errors.Is(err, files.ErrLost) {
 		err = export.ErrLost
 	}
 	return fetched, err
 }
 
-// A losable is a file for a copy, which may turn out to be damaged at its end.
-type losable struct{ io.ReadCloser }
+// A exportFileReader is a file for a copy, which may turn out to be damaged at its end.
+type exportFileReader struct{ io.ReadCloser }
 
 // Read implements io.Reader.
-func (l losable) Read(b []byte) (int, error) {
-	n, err := l.ReadCloser.Read(b)
+func (r exportFileReader) Read(b []byte) (int, error) {
+	n, err := r.ReadCloser.Read(b)
 	if errors.Is(err, files.ErrLost) {
 		err = export.ErrLost
 	}
 	return n, err
 }
 
-// patiently calls try again while its error is one that passes.
-func (n *Node) patiently(try func() error, passes func(error) bool) (err error) {
+// retryTransient calls try again while its error is one that passes.
+func (n *Node) retryTransient(try func() error, passes func(error) bool) (err error) {
 	for range busyTries {
-		if err := n.running(); err != nil {
+		if err := n.checkRunning(); err != nil {
 			return err
 		}
 		if err = try(); err == nil || !passes(err) {
@@ -127,7 +127,7 @@ func (o Operator) Permit(req httpapi.ExportRequest) (who entity.Caller, err erro
 	if who, err = o.Person(req.Tenant, req.User); err != nil {
 		return who, err
 	}
-	if err := o.take(who, &pb.TakeExportRequest{Operator: true, Silent: req.Silent}); err != nil {
+	if err := o.beginExport(who, &pb.TakeExportRequest{Operator: true, Silent: req.Silent}); err != nil {
 		return who, err
 	}
 	o.Log.Warn("an operator exports everything about a user", "user", who.Ref().String(), "silent", req.Silent)
@@ -136,7 +136,7 @@ func (o Operator) Permit(req httpapi.ExportRequest) (who entity.Caller, err erro
 
 // Export implements httpapi.Admin.
 func (o Operator) Export(to io.Writer, who entity.Caller, language string) error {
-	err := o.write(to, who, language, func(*entity.View) error { return nil })
+	err := o.writeExport(to, who, language, func(*entity.View) error { return nil })
 	if err != nil {
 		o.Log.Warn("an operator's export has broken off", "user", who.Ref().String(), "error", err)
 	}

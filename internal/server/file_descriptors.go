@@ -18,20 +18,20 @@ import (
 // the store, files that it is writing, listeners, and Go itself.
 const spareFiles = 500
 
-// MostConnections returns the highest max_connections with which a server starts, under this process's limit of open files.
-func MostConnections(c config.Config) (int, error) {
+// MaxConnections returns the highest max_connections with which a server starts, under this process's limit of open files.
+func MaxConnections(c config.Config) (int, error) {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return 0, fmt.Errorf("read the limit of open files: %w", err)
 	}
-	return min(int(min(limit.Cur, 1<<30))-otherFiles(c), config.MostConnections), nil
+	return min(int(min(limit.Cur, 1<<30))-otherDescriptors(c), config.MostConnections), nil
 }
 
-// otherFiles returns how many file descriptors everything except the sockets may need, so
+// otherDescriptors returns how many file descriptors everything except the sockets may need, so
 // that connections of clients can never use these.
-func otherFiles(c config.Config) (n int) {
+func otherDescriptors(c config.Config) (n int) {
 	for name, t := range c.Tenants {
-		n += c.Translating(name).Connections()
+		n += c.TranslationConfig(name).Connections()
 		if c.HasAccounts(name) {
 			n += t.SignIn.Connections()
 		}
@@ -42,11 +42,11 @@ func otherFiles(c config.Config) (n int) {
 	if c.Cluster.Listen != "" || c.ClusterFolders().IsMember() { // A server that founds one while it runs has the spare ones.
 		n += cluster.Descriptors
 	}
-	return n + depotFiles(c) + c.HTTP.MaxConns + httpapi.InternalConns + webhooks.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
+	return n + transferDescriptors(c) + c.HTTP.MaxConns + httpapi.InternalConns + webhooks.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
 }
 
-// depotFiles returns how many file descriptors the depot may need.
-func depotFiles(c config.Config) (n int) {
+// transferDescriptors returns how many file descriptors the depot may need.
+func transferDescriptors(c config.Config) (n int) {
 	for _, t := range c.Tenants {
 		if t.Scanner.URL != "" {
 			n += files.MaxScans

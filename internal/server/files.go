@@ -27,8 +27,8 @@ import (
 	"kith/storage/objects"
 )
 
-// openDepot creates the part that moves the bytes of files.
-func (n *Node) openDepot(registry *entity.Registry) error {
+// openFiles creates the part that moves the bytes of files.
+func (n *Node) openFiles(registry *entity.Registry) error {
 	if err := cmp.Or(n.Config.RequireNoStrayObjects(), n.requireFilesDisk(registry)); err != nil {
 		return fmt.Errorf("the store of files: %w", err)
 	}
@@ -41,13 +41,13 @@ func (n *Node) openDepot(registry *entity.Registry) error {
 	}
 	uploads := filepath.Join(n.Config.FilesDir(), datadir.Uploads)
 	if n.borrowsFiles() {
-		store, uploads = borrowed{store}, filepath.Join(n.Config.DataDir, datadir.Files, datadir.Uploads)
+		store, uploads = readOnlyStore{store}, filepath.Join(n.Config.DataDir, datadir.Files, datadir.Uploads)
 	}
-	if n.files, err = n.Host.Files(store, filepath.Join(uploads, "incoming")); err != nil {
+	if n.clusterFiles, err = n.Host.Files(store, filepath.Join(uploads, "incoming")); err != nil {
 		return fmt.Errorf("the store of files: %w", err)
 	}
 	if !n.Config.Files.S3.Set() {
-		store = n.files
+		store = n.clusterFiles
 	}
 	scanners := map[string]files.Scanner{}
 	for name, t := range n.Config.Tenants {
@@ -55,8 +55,8 @@ func (n *Node) openDepot(registry *entity.Registry) error {
 			scanners[name] = t.Scanner
 		}
 	}
-	n.Depot, err = files.New(files.Deps{
-		Registry: registry, Store: store, Peers: n.files, Dir: uploads, MaxTransfers: n.Config.MaxTransfers(),
+	n.Files, err = files.New(files.Deps{
+		Registry: registry, Store: store, Peers: n.clusterFiles, Dir: uploads, MaxTransfers: n.Config.MaxTransfers(),
 		KeepFree:    2 * uint64(n.Config.Storage.MinFreeBytes), // Uploads are refused long before messages are.
 		MemoryBytes: n.Config.Files.MemoryBytes, Scanners: scanners, Post: n.Webhooks.Post, Log: n.Log, Metrics: n.Metrics,
 	})
@@ -79,8 +79,8 @@ func (n *Node) requireFilesDisk(registry *entity.Registry) error {
 		"If they are lost for good, create the folder %s", dir, filepath.Join(dir, "0"))
 }
 
-// bucketPatience is how long a start waits for S3 to say whether it has objects. Messages do not need it.
-const bucketPatience = 3 * time.Second
+// bucketTimeout is how long a start waits for S3 to say whether it has objects. Messages do not need it.
+const bucketTimeout = 3 * time.Second
 
 // requireBucket is requireFilesDisk for a wrong bucket or prefix. A bucket that does not answer passes.
 func (n *Node) requireBucket(registry *entity.Registry, store objects.Store) error {
@@ -90,7 +90,7 @@ func (n *Node) requireBucket(registry *entity.Registry, store objects.Store) err
 	if has, _ := n.stored(registry); !has {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), bucketPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), bucketTimeout)
 	defer cancel()
 	empty := true
 	if unanswered := store.List(ctx, func(string, int64, time.Time) bool { empty = false; return false }) != nil; unanswered || !empty {
@@ -113,23 +113,23 @@ func (n *Node) stored(registry *entity.Registry) (has, ever bool) {
 	return has, ever
 }
 
-// tidyEvery is how often deletions are tried that the follower has given up, or has not come to yet.
-const tidyEvery = time.Hour
+// cleanupInterval is how often deletions are tried that the follower has given up, or has not come to yet.
+const cleanupInterval = time.Hour
 
-// tidyFiles deletes the bytes that no follower will, until the node is stopped.
-func (n *Node) tidyFiles() {
-	if !n.Host.Clustered() { // Otherwise keepUp does it, when the rows are up to date.
-		if err := n.Depot.DeleteStaleUploads(n.unfinishedUploads); err != nil && n.running() == nil {
+// cleanUpFiles deletes the bytes that no follower will, until the node is stopped.
+func (n *Node) cleanUpFiles() {
+	if !n.Host.Clustered() { // Otherwise syncWithPeers does it, when the rows are up to date.
+		if err := n.Files.DeleteStaleUploads(n.unfinishedUploads); err != nil && n.checkRunning() == nil {
 			n.Log.Warn("uploads that are not needed any more cannot be deleted", "error", err)
 		}
 	}
-	for !n.borrowsFiles() && n.running() == nil {
+	for !n.borrowsFiles() && n.checkRunning() == nil {
 		for name := range n.Config.Tenants {
-			if err := n.deleteDiscarded(name); err != nil && n.running() == nil {
+			if err := n.deleteDiscarded(name); err != nil && n.checkRunning() == nil {
 				n.Log.Warn("the bytes of some deleted files are still there; that is tried again each hour", "tenant", name, "error", err)
 			}
 		}
-		n.linger(tidyEvery)
+		n.sleep(cleanupInterval)
 	}
 }
 
@@ -139,7 +139,7 @@ func (n *Node) unfinishedUploads(keep func(name string)) error {
 		for _, name := range names {
 			keep(files.Name(t, name))
 		}
-		return n.running()
+		return n.checkRunning()
 	}), rows.Close())
 }
 
@@ -151,10 +151,10 @@ func (n *Node) deleteDiscarded(tenant string) error {
 		all, err := feature.PendingDeletions(n.Host.Registry, rows, t, n.Host.Policy(t))
 		err = errors.Join(err, rows.Close())
 		for _, e := range all {
-			if n.running() != nil {
+			if n.checkRunning() != nil {
 				return nil
 			}
-			err = cmp.Or(n.Depot.DeleteDiscarded(e), err)
+			err = cmp.Or(n.Files.DeleteDiscarded(e), err)
 		}
 		if err != nil || len(all) == 0 {
 			return err
@@ -166,8 +166,8 @@ func (n *Node) deleteDiscarded(tenant string) error {
 // A backend runs the calls of clients, and shows the depot the uploads that they begin without it.
 type backend struct {
 	*cluster.Node
-	submit func(*entity.Call, func(entity.Result))
-	depot  *files.Service
+	submit      func(*entity.Call, func(entity.Result))
+	fileService *files.Service
 }
 
 // Submit implements session.Backend and inward.Submitter.
@@ -182,7 +182,7 @@ func (b backend) Submit(c *entity.Call, done func(entity.Result)) {
 		if r.Err != nil {
 			err = r.Err
 		}
-		b.depot.ObserveBegin(req, err)
+		b.fileService.ObserveBegin(req, err)
 		done(r)
 	})
 }
@@ -196,7 +196,7 @@ func (n *Node) scannerLink(owner entity.Caller, ref string) string {
 	}
 	listens := n.Config
 	listens.Listen.HTTP = n.Socket.Addr(socket.HTTP).String()
-	return listens.PageURL() + n.Door.ScannerLink(owner, ref)
+	return listens.PageURL() + n.HTTP.ScannerLink(owner, ref)
 }
 
 // CheckFiles implements httpapi.Admin.
@@ -214,11 +214,11 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.CheckResult, 
 			if object.Bytes == 0 {
 				return nil
 			}
-			return o.Depot.Reread(files.Name(object.Tenant, object.Name), int64(object.Bytes), object.MatchesHash, &done.Changed)
+			return o.Files.Reread(files.Name(object.Tenant, object.Name), int64(object.Bytes), object.MatchesHash, &done.Changed)
 		})
 	}
 	if done.Missing.Objects > 0 && o.Host.Clustered() {
-		o.files.Repair()
+		o.clusterFiles.Repair()
 	}
 	o.Log.Info("checked the files", "objects", done.Objects, "missing", done.Missing.Objects, "truncated", done.Truncated.Objects,
 		"changed", done.Changed.Objects, "unnamed", done.Unnamed.Objects, "deleted", done.Deleted, "complete", err == nil)
@@ -226,7 +226,7 @@ func (o Operator) CheckFiles(req httpapi.FilesCheckRequest) (files.CheckResult, 
 }
 
 func (n *Node) checkFiles(deleteUnnamed bool, settled time.Time) (files.CheckResult, error) {
-	return n.Depot.Check(func(yield func(string, int64) error) error {
+	return n.Files.Check(func(yield func(string, int64) error) error {
 		rows := n.DB.Snapshot()
 		return errors.Join(n.namedObjects(rows, yield), rows.Close())
 	}, deleteUnnamed, settled)

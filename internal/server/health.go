@@ -14,10 +14,10 @@ import (
 // FilesCheck is the check that warns while the store of files fails.
 const FilesCheck = "files"
 
-// checks returns the checks of /readyz.
-func (n *Node) checks() []httpapi.Check {
+// readinessChecks returns the checks of /readyz.
+func (n *Node) readinessChecks() []httpapi.Check {
 	return append([]httpapi.Check{
-		{Name: "serving", Ready: n.running},
+		{Name: "serving", Ready: n.checkRunning},
 		{Name: "cluster", Ready: n.Host.Ready},
 		{Name: "disk", Ready: func() error {
 			if n.DB.Low() {
@@ -34,10 +34,10 @@ func (n *Node) checks() []httpapi.Check {
 		}},
 		{Name: "certificate", Warns: true, Ready: n.certs.Warning},
 		{Name: "erasures", Warns: true, Ready: n.Erasures.Warning},
-		{Name: FilesCheck, Warns: true, Ready: n.Depot.Warning},
-		{Name: "objects", Warns: true, Ready: n.Depot.LossWarning},
-		{Name: "uploads", Warns: true, Ready: n.Depot.DiskSpaceWarning},
-		{Name: "codes", Warns: true, Ready: n.Desk.Warning},
+		{Name: FilesCheck, Warns: true, Ready: n.Files.Warning},
+		{Name: "objects", Warns: true, Ready: n.Files.LossWarning},
+		{Name: "uploads", Warns: true, Ready: n.Files.DiskSpaceWarning},
+		{Name: "codes", Warns: true, Ready: n.SignIn.Warning},
 	}, n.rehearsalChecks()...)
 }
 

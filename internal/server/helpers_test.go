@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// patience is how long a test waits for anything that ought to happen.
-const patience = 30 * time.Second
+// waitTimeout is how long a test waits for anything that ought to happen.
+const waitTimeout = 30 * time.Second
 
 func must(t testing.TB, err error) {
 	t.Helper()

@@ -21,8 +21,8 @@ func NewLog(c config.Log) *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, options))
 }
 
-// keeping returns a logger whose latest lines are also kept for the console.
-func keeping(log *slog.Logger) (*slog.Logger, *monitor.Log) {
+// withRecentLog returns a logger whose latest lines are also kept for the console.
+func withRecentLog(log *slog.Logger) (*slog.Logger, *monitor.Log) {
 	kept := &monitor.Log{}
 	options := &slog.HandlerOptions{Level: &logLevel, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if a.Value.Kind() == slog.KindDuration {

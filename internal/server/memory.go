@@ -39,42 +39,42 @@ const (
 	busyBytes = 16 << 20
 )
 
-// A calm decides when to return memory to the system after a busy time. Otherwise Go only
+// A memoryReleaser decides when to return memory to the system after a busy time. Otherwise Go only
 // collects garbage when the heap has tripled, or after two minutes, so that it stays large
 // after everybody has reconnected. For 15,000 silent connections it lowered the memory of
 // each from 4.3-5.7 to 2.7-3.0 KiB (kith load idle --spawn).
-type calm struct {
+type memoryReleaser struct {
 	allocated, collected uint64 // total allocated bytes at the last check and at the last collection
 	ticks                int    // number of checks in a row at which the server was idle
 }
 
-// look takes the total of allocated bytes, and reports whether it is time to collect.
-func (c *calm) look(allocated uint64) bool {
-	if allocated-c.allocated > calmBytes {
-		c.ticks = 0
+// observe takes the total of allocated bytes, and reports whether it is time to collect.
+func (r *memoryReleaser) observe(allocated uint64) bool {
+	if allocated-r.allocated > calmBytes {
+		r.ticks = 0
 	} else {
-		c.ticks++
+		r.ticks++
 	}
-	c.allocated = allocated
-	if c.ticks < calmTicks || allocated-c.collected < busyBytes {
+	r.allocated = allocated
+	if r.ticks < calmTicks || allocated-r.collected < busyBytes {
 		return false
 	}
-	c.collected = allocated
+	r.collected = allocated
 	return true
 }
 
-// GiveBackMemory returns unused memory to the system, until the node begins to stop.
-func (n *Node) GiveBackMemory() {
+// ReleaseIdleMemory returns unused memory to the system, until the node begins to stop.
+func (n *Node) ReleaseIdleMemory() {
 	tick := time.NewTicker(calmEvery)
 	defer tick.Stop()
 	allocs := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
-	for c := (calm{}); ; {
+	for c := (memoryReleaser{}); ; {
 		select {
 		case <-n.Draining:
 			return
 		case <-tick.C:
 		}
-		if metrics.Read(allocs); c.look(allocs[0].Value.Uint64()) {
+		if metrics.Read(allocs); c.observe(allocs[0].Value.Uint64()) {
 			debug.FreeOSMemory()
 		}
 	}

@@ -2,9 +2,9 @@ package server
 
 import "testing"
 
-func TestMemoryIsGivenBackOnceAfterEachBusyTime(t *testing.T) {
+func TestMemoryReleaser_ReleasesOncePerBurst(t *testing.T) {
 	const busy, quiet = 100 << 20, 1 << 10
-	var c calm
+	var c memoryReleaser
 	allocated := uint64(0)
 	for i, step := range []struct {
 		allocates uint64
@@ -23,7 +23,7 @@ func TestMemoryIsGivenBackOnceAfterEachBusyTime(t *testing.T) {
 		{quiet, true},
 	} {
 		allocated += step.allocates
-		if got := c.look(allocated); got != step.want {
+		if got := c.observe(allocated); got != step.want {
 			t.Errorf("at look %d: %v, want %v", i, got, step.want)
 		}
 	}

@@ -6,22 +6,24 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// alsoBrief returns where metrics are registered that /metrics?brief has too.
-func (n *Node) alsoBrief() prometheus.Registerer { return both{n.Metrics, n.brief} }
-
-// both registers each metric in two places.
-type both [2]prometheus.Registerer
-
-func (b both) Register(c prometheus.Collector) error {
-	return errors.Join(b[0].Register(c), b[1].Register(c))
+// briefRegisterer returns where metrics are registered that /metrics?brief has too.
+func (n *Node) briefRegisterer() prometheus.Registerer {
+	return teeRegisterer{n.Metrics, n.briefMetrics}
 }
 
-func (b both) MustRegister(all ...prometheus.Collector) {
-	b[0].MustRegister(all...)
-	b[1].MustRegister(all...)
+// teeRegisterer registers each metric in two places.
+type teeRegisterer [2]prometheus.Registerer
+
+func (r teeRegisterer) Register(c prometheus.Collector) error {
+	return errors.Join(r[0].Register(c), r[1].Register(c))
 }
 
-func (b both) Unregister(c prometheus.Collector) bool {
-	b[1].Unregister(c)
-	return b[0].Unregister(c)
+func (r teeRegisterer) MustRegister(all ...prometheus.Collector) {
+	r[0].MustRegister(all...)
+	r[1].MustRegister(all...)
+}
+
+func (r teeRegisterer) Unregister(c prometheus.Collector) bool {
+	r[1].Unregister(c)
+	return r[0].Unregister(c)
 }

@@ -67,37 +67,37 @@ var Registry = sync.OnceValues(func() (*entity.Registry, error) {
 
 // A Node is a server with all of its parts. Its fields are set by New and Start, and only read afterwards.
 type Node struct {
-	Config  config.Config // as it was at the start
-	Log     *slog.Logger
-	Metrics *prometheus.Registry
-	brief   *prometheus.Registry // those of the process, the sockets, the host and the store
+	Config       config.Config // as it was at the start
+	Log          *slog.Logger
+	Metrics      *prometheus.Registry
+	briefMetrics *prometheus.Registry // those of the process, the sockets, the host and the store
 
 	// What is stored, and who runs the entities.
 	DB    *storage.DB
 	Index *storage.Scratch // nil: search is off
-	Depot *files.Service
+	Files *files.Service
 	Host  *cluster.Node
 
 	// What clients talk to.
 	Socket       *socket.Server
-	Door         *httpapi.Server
-	Desk         *signin.Service
-	translations *translate.Desk
+	HTTP         *httpapi.Server
+	SignIn       *signin.Service
+	translations *translate.Service
 	Verifier     *auth.Verifier
 	certs        *certs.Source
 	requests     *ratelimit.Requests // the budgets of users, over HTTP and WebSocket together
 
 	// Those who follow the journal.
-	Webhooks *webhooks.Worker
-	push     *push.Worker
-	assist   *assistants.Worker
+	Webhooks   *webhooks.Worker
+	push       *push.Worker
+	assistants *assistants.Worker
 
 	// What the operator talks to, and what it does for them.
 	InternalPort   net.Listener
 	OperatorSocket net.Listener
 	internal       *httpapi.InternalServer
 	Console        *console.Console
-	logged         *monitor.Log
+	recentLog      *monitor.Log
 	BackupDir      string
 	backingUp      sync.Mutex  // held while a backup is made
 	backupFailed   atomic.Bool // the last one
@@ -107,23 +107,23 @@ type Node struct {
 	personal       sync.Map // has the names of the tenants whose user ids say who people are
 
 	// For a cluster.
-	files        *cluster.Files
-	stock        stock
-	met          chan struct{} // it may have missed something; for keepUp
-	settingsHash string
-	tail         func(tailQuestion) (httpapi.TailResult, error)
+	clusterFiles  *cluster.Files
+	fileSync      fileSyncState
+	peerConnected chan struct{} // it may have missed something; for syncWithPeers
+	settingsHash  string
+	tail          func(leaderTailRequest) (httpapi.TailResult, error)
 
 	Draining   chan struct{}  // closed when the node begins to stop
 	Failed     chan error     // errors that end the node
 	background sync.WaitGroup // goroutines that end with Draining
 
 	// Reloads.
-	Reread   func() (config.Config, error) // reads the configuration again; may be set before Start
-	hangups  hangups
-	latest   config.Config       // as it was read last; only used by reloads
-	keyFiles map[string]string   // the last KeyFileStates; likewise
-	pause    func(time.Duration) // linger, except in tests
-	inForce  inForce
+	Reread        func() (config.Config, error) // reads the configuration again; may be set before Start
+	reloadSignals reloadSignals
+	latest        config.Config       // as it was read last; only used by reloads
+	keyFiles      map[string]string   // the last KeyFileStates; likewise
+	pause         func(time.Duration) // linger, except in tests
+	effective     effectiveConfig
 
 	// What the console says about the last reload.
 	shown        atomic.Pointer[config.Config]
@@ -134,16 +134,16 @@ type Node struct {
 // New opens the store and creates all parts. Nothing listens yet.
 func New(cfg config.Config, log *slog.Logger, clockRight bool) (n *Node, err error) {
 	keepFilesPrivate()
-	log, logged := keeping(log)
+	log, logged := withRecentLog(log)
 	n = &Node{
-		Config: cfg, Log: log, logged: logged, Metrics: prometheus.NewRegistry(), brief: prometheus.NewRegistry(),
-		Draining: make(chan struct{}), Failed: make(chan error, 8), met: make(chan struct{}, 1),
-		Reread: func() (config.Config, error) { return cfg, nil }, latest: cfg, inForce: inForce{cfg: cfg},
+		Config: cfg, Log: log, recentLog: logged, Metrics: prometheus.NewRegistry(), briefMetrics: prometheus.NewRegistry(),
+		Draining: make(chan struct{}), Failed: make(chan error, 8), peerConnected: make(chan struct{}, 1),
+		Reread: func() (config.Config, error) { return cfg, nil }, latest: cfg, effective: effectiveConfig{cfg: cfg},
 	}
-	n.pause = n.linger
-	n.hangups.listen()             // First, because until then the signal would end the process.
+	n.pause = n.sleep
+	n.reloadSignals.listen()       // First, because until then the signal would end the process.
 	signal.Ignore(syscall.SIGPIPE) // The reader of the log may go away.
-	n.alsoBrief().MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), monitor.Machine())
+	n.briefRegisterer().MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), monitor.MachineCollector())
 	registry, err := Registry()
 	if err != nil {
 		return nil, err
@@ -168,19 +168,19 @@ func New(cfg config.Config, log *slog.Logger, clockRight bool) (n *Node, err err
 	// tells that were not delivered before the last stop.
 	hub, err := session.NewHub(session.Config{
 		Registry: registry, Version: Version, Log: n.Log, Metrics: n.Metrics,
-		Requests: n.requests, AuthTimeout: cfg.AuthTimeout(), Now: steady,
+		Requests: n.requests, AuthTimeout: cfg.AuthTimeout(), Now: monotonicNow,
 		After: func(d time.Duration, f func()) { time.AfterFunc(d, f) },
 	})
 	if err != nil {
 		return nil, err
 	}
-	n.Webhooks, err = webhooks.New(webhooks.Config{Registry: registry, Webhooks: hooks, Version: Version, Log: log, Metrics: n.Metrics, SignedAt: n.likelyTime})
+	n.Webhooks, err = webhooks.New(webhooks.Config{Registry: registry, Webhooks: hooks, Version: Version, Log: log, Metrics: n.Metrics, SignedAt: n.estimatedTime})
 	if err != nil {
 		return nil, err
 	}
 	n.Host = n.newHost(registry, hub)
 	n.BackupDir, err = cfg.BackupDir()
-	if err = errors.Join(err, n.openDepot(registry), n.openIndex(), n.openPush(registry), n.openAssistants(registry)); err != nil {
+	if err = errors.Join(err, n.openFiles(registry), n.openIndex(), n.openPush(registry), n.openAssistants(registry)); err != nil {
 		return nil, err
 	}
 	return n.openHost(hub, tenants, clockRight)
@@ -194,10 +194,10 @@ func (n *Node) openHost(hub *session.Hub, tenants map[string]*policy.Policy, clo
 	registry := n.Host.Registry
 	n.purger = newPurger(n.Config, n.DB, n.purgeBeside, n.Log)
 	n.Erasures = &erasureList{webhooks: n.tenantsServer(), data: n.Config.DataDir, backups: n.BackupDir, db: n.DB, purger: n.purger, log: n.Log}
-	n.Erasures.toOthers = cluster.Broadcast(n.Host, "erased", n.Erasures.take)
+	n.Erasures.toOthers = cluster.Broadcast(n.Host, "erased", n.Erasures.addFromPeer)
 	err := n.Host.Open(host.Config{
 		Registry: registry, Listener: hub, Resolver: n.Erasures, Online: hub.Online, Rooms: hub, Log: n.Log, Tenants: tenants,
-		Consumers: n.followers(), Index: n.indexStore(),
+		Consumers: n.consumers(), Index: n.indexStore(),
 		Clock: n.Config.Clock, TrustClock: clockRight, ClockSpeed: n.Config.ClockSpeed,
 		MaxUnreleasedBytes: config.UnreleasedBytes(config.MemoryOf(os.DirFS("/"))),
 		MaxLoadedBytes:     config.LoadedBytes(config.MemoryOf(os.DirFS("/"))), ShortLived: registry.ShortLived, RestoredAt: n.restoredAt(), TimersPaused: true,
@@ -211,15 +211,15 @@ func (n *Node) openHost(hub *session.Hub, tenants map[string]*policy.Policy, clo
 		err = n.wire(registry, hub)
 	}
 	if err == nil {
-		err = n.eraseAgain()
+		err = n.reapplyErasures()
 	}
 	if err == nil {
 		err = n.resume(deliver)
 	}
 	if err != nil {
 		n.Webhooks.Stop(context.Background())
-		n.assist.Stop()
-		n.Depot.Stop()
+		n.assistants.Stop()
+		n.Files.Stop()
 		return nil, errors.Join(err, n.Host.Stop(context.Background()))
 	}
 	return n, nil
@@ -228,16 +228,16 @@ func (n *Node) openHost(hub *session.Hub, tenants map[string]*policy.Policy, clo
 // resume lets out what has waited for the start, once it is certain that nothing of it is erased or has expired.
 func (n *Node) resume(deliver func()) error {
 	n.dropUnfinishedAtStart()
-	n.Depot.Serve(n.Host, n.scannerLink)
-	n.files.Serve(n.Depot)
+	n.Files.Serve(n.Host, n.scannerLink)
+	n.clusterFiles.Serve(n.Files)
 	if h := n.Host.Leading(); h != nil {
 		h.BeginTimers()
 		n.catchUp(context.Background(), h, h.Now())
 	}
 	deliver()
-	n.push.Serve(here{n.Host})
-	n.assist.Serve(n.Host)
-	return cmp.Or(n.Host.Begin(), n.shareLinks())
+	n.push.Serve(localSubmitter{n.Host})
+	n.assistants.Serve(n.Host)
+	return cmp.Or(n.Host.Begin(), n.shareLinkKey())
 }
 
 // catchUpFor bounds the wait for overdue timers. 30 s: a third of the time that systemd gives a service to start.
@@ -272,7 +272,7 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	}
 	// Clients use the same token many times, over HTTP and WebSocket.
 	tokens := auth.NewCache(n.Verifier, auth.DefaultCacheSize)
-	hub.Serve(backend{n.Host, n.Host.SubmitLocal, n.Depot}, lasting{tokens, n.Host.Now})
+	hub.Serve(backend{n.Host, n.Host.SubmitLocal, n.Files}, monotonicVerifier{tokens, n.Host.Now})
 	proxies, err := ratelimit.ParseProxies(n.Config.TrustedProxies)
 	if err != nil {
 		return fmt.Errorf("the trusted proxies: %w", err)
@@ -286,9 +286,9 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	n.Socket, err = socket.New(socket.Config{
 		Hub: hub, Listen: n.Config.Listen.Listeners(), Origins: n.Config.Origins,
 		TLS: n.certs.Config(), Insecure: n.Config.Listen.Insecure, Shared: n.Config.Listen.Shared,
-		MaxConnections: n.Config.MaxConnections, FileReserve: otherFiles(n.Config),
+		MaxConnections: n.Config.MaxConnections, FileReserve: otherDescriptors(n.Config),
 		MaxPerAddress: n.Config.MaxConnectionsPerAddress, MaxUnauthenticated: n.Config.MaxUnauthenticated, Proxies: proxies,
-		Now: steady, Log: n.Log, Metrics: n.alsoBrief(),
+		Now: monotonicNow, Log: n.Log, Metrics: n.briefRegisterer(),
 	})
 	if err != nil {
 		return fmt.Errorf("the listener for sockets: %w", err)
@@ -299,35 +299,35 @@ func (n *Node) wire(registry *entity.Registry, hub *session.Hub) error {
 	if n.Config.Web {
 		page = web.Files()
 	}
-	if err := errors.Join(n.openDesk(), n.openTranslations()); err != nil {
+	if err := errors.Join(n.openSignIn(), n.openTranslations()); err != nil {
 		return err
 	}
-	n.Door, err = httpapi.New(limits, httpapi.Deps{
-		Registry: registry, Submitter: backend{n.Host, n.Host.Submit, n.Depot}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
-		Policy: n.Host.Policy, Now: steady, Metrics: n.Metrics, Log: n.Log, Page: page,
-		Exporter: Exporter{n}, Handler: n.Desk, Tenant: n.Host.Tenant, Docs: docsOf(n.Config, registry), Files: n.Depot, Sites: n.sites,
-		Handlers: map[string]httpapi.Handler{"Translations": n.translations, "Processors": registrar{n}}, Processors: n.register,
-		AI: &aiapi.API{Worker: n.assist, Now: n.Host.Now, Log: n.Log},
+	n.HTTP, err = httpapi.New(limits, httpapi.Deps{
+		Registry: registry, Submitter: backend{n.Host, n.Host.Submit, n.Files}, Tokens: tokens, Requests: n.requests, SignOuts: hub.SignOuts,
+		Policy: n.Host.Policy, Now: monotonicNow, Metrics: n.Metrics, Log: n.Log, Page: page,
+		Exporter: Exporter{n}, Handler: n.SignIn, Tenant: n.Host.Tenant, Docs: docsOf(n.Config, registry), Files: n.Files, Sites: n.sites,
+		Handlers: map[string]httpapi.Handler{"Translations": n.translations, "Processors": processorsService{n}}, Processors: n.processorRegister,
+		AI: &aiapi.API{Worker: n.assistants, Now: n.Host.Now, Log: n.Log},
 	})
 	if err != nil {
 		return fmt.Errorf("the HTTP server: %w", err)
 	}
 	if box := n.Config.Mailbox; box != nil {
-		n.Door.ServeLocalText(signin.MailboxPath, box.Text)
+		n.HTTP.ServeLocalText(signin.MailboxPath, box.Text)
 	}
-	if err := n.Webhooks.Serve(here{n.Host}); err != nil {
+	if err := n.Webhooks.Serve(localSubmitter{n.Host}); err != nil {
 		return fmt.Errorf("webhooks: %w", err)
 	}
-	n.Host.Register(n.alsoBrief())
-	n.alsoBrief().MustRegister(n.DB.Collector())
+	n.Host.Register(n.briefRegisterer())
+	n.briefRegisterer().MustRegister(n.DB.Collector())
 	n.Metrics.MustRegister(n.Host.Collector(), n.purger.collector(), n.storedFiles())
-	n.Metrics.MustRegister(n.waitingReports()...)
+	n.Metrics.MustRegister(n.pendingReports()...)
 	socket, err := n.Config.OperatorSocket()
 	if err != nil {
 		return err
 	}
 	n.internal, err = httpapi.NewInternal(httpapi.InternalDeps{
-		Checks: n.checks(), Metrics: n.Metrics, Brief: n.brief, Admin: Operator{n}, Console: n.openConsole(socket), Version: Version, Log: n.Log,
+		Checks: n.readinessChecks(), Metrics: n.Metrics, Brief: n.briefMetrics, Admin: Operator{n}, Console: n.openConsole(socket), Version: Version, Log: n.Log,
 		Socket: socket, Names: n.Config.Operator.Names, MetricsTokenFile: n.Config.Operator.MetricsTokenFile,
 	})
 	return err
@@ -350,14 +350,14 @@ func (n *Node) verifier() (*auth.Verifier, error) {
 	return v, err
 }
 
-// followers returns all followers of the journal, by name.
-func (n *Node) followers() map[string]host.Consumer {
-	all := map[string]host.Consumer{webhooks.ConsumerName: n.Webhooks, push.ConsumerName: n.push, assistants.Follower: n.assist}
-	for name, f := range n.Depot.Consumers() {
+// consumers returns all followers of the journal, by name.
+func (n *Node) consumers() map[string]host.Consumer {
+	all := map[string]host.Consumer{webhooks.ConsumerName: n.Webhooks, push.ConsumerName: n.push, assistants.Follower: n.assistants}
+	for name, f := range n.Files.Consumers() {
 		all[name] = f
 	}
 	if n.Config.Rehearsal {
-		n.keepToItself(all)
+		n.isolateRehearsal(all)
 	}
 	return all
 }
@@ -371,9 +371,9 @@ func (n *Node) Start() error {
 	if n.OperatorSocket, err = n.listenOperator(); err != nil {
 		return errors.Join(fmt.Errorf("listen for the operator (operator.socket): %w", err), n.InternalPort.Close())
 	}
-	go n.reloads() // Until the node is stopped.
+	go n.handleReloads() // Until the node is stopped.
 	n.serve("the listener for sockets", n.Socket.Run)
-	n.serve("the HTTP server", func() error { return n.Door.Serve(n.Socket.HTTP()) })
+	n.serve("the HTTP server", func() error { return n.HTTP.Serve(n.Socket.HTTP()) })
 	n.serve("the internal listener", func() error { return n.internal.Serve(n.InternalPort) })
 	n.serve("the operator's socket", func() error { return n.internal.ServeOperator(n.OperatorSocket) })
 	if err := n.awaitSockets(); err != nil {
@@ -382,12 +382,12 @@ func (n *Node) Start() error {
 	if err := n.reserveLocalhost(); err != nil {
 		return err
 	}
-	go n.certify() // Until the node is stopped.
+	go n.renewCertificates() // Until the node is stopped.
 	n.Console.Monitor.Mark(monitor.Start, Version, 0)
 	n.background.Go(func() { n.Console.Monitor.Run(n.Draining) })
 	n.background.Go(func() { n.purger.run(n.Draining) })
-	n.background.Go(n.tidyFiles)
-	n.background.Go(n.keepUp)
+	n.background.Go(n.cleanUpFiles)
+	n.background.Go(n.syncWithPeers)
 	return nil
 }
 
@@ -409,8 +409,8 @@ func (n *Node) awaitSockets() error {
 	}
 }
 
-// certify renews the certificates.
-func (n *Node) certify() {
+// renewCertificates renews the certificates.
+func (n *Node) renewCertificates() {
 	expected := slices.ContainsFunc(n.Config.Listen.Listeners(), func(l socket.Listener) bool { return strings.HasSuffix(l.Addr, ":443") })
 	if !expected && len(n.Config.TLS.Domains) > 0 && n.Config.TLS.ACMEDirectory == "" {
 		n.Log.Warn("Let's Encrypt connects to port 443 of each domain, which must lead to listen.ws", "listen.ws", n.Config.Listen.WS)
@@ -453,7 +453,7 @@ func (n *Node) listenOperator() (net.Listener, error) {
 func (n *Node) serve(what string, run func() error) {
 	go func() {
 		err := run()
-		if n.running() != nil {
+		if n.checkRunning() != nil {
 			return
 		}
 		if err == nil {
@@ -463,8 +463,8 @@ func (n *Node) serve(what string, run func() error) {
 	}()
 }
 
-// running returns an error once the node has begun to stop.
-func (n *Node) running() error {
+// checkRunning returns an error once the node has begun to stop.
+func (n *Node) checkRunning() error {
 	select {
 	case <-n.Draining:
 		return errors.New("the server is stopping")
@@ -482,14 +482,14 @@ const keptForEnd = 2 * time.Second
 func (n *Node) Stop(ctx context.Context) error {
 	close(n.Draining)
 	n.Host.Leave()
-	doors, cancel := context.WithTimeout(ctx, n.Config.ShutdownTimeout-min(keptForEnd, n.Config.ShutdownTimeout/2))
+	listeners, cancel := context.WithTimeout(ctx, n.Config.ShutdownTimeout-min(keptForEnd, n.Config.ShutdownTimeout/2))
 	defer cancel()
-	n.Depot.Stop()
+	n.Files.Stop()
 	n.translations.Stop()
 	sockets := make(chan error, 1)
-	go func() { sockets <- n.Socket.Drain(doors) }()
-	closed := errors.Join(n.Door.Shutdown(doors), <-sockets)
-	n.assist.Stop()
+	go func() { sockets <- n.Socket.Drain(listeners) }()
+	closed := errors.Join(n.HTTP.Shutdown(listeners), <-sockets)
+	n.assistants.Stop()
 	n.push.Stop(ctx)
 	n.Webhooks.Stop(ctx) // Before the host, which stores the results of its attempts.
 	n.background.Wait()

@@ -10,19 +10,19 @@ import (
 
 // A process that runs out of descriptors loses every connection, so the sum of
 // all limits must fit.
-func TestTheDefaultsFitIntoTwentyThousandFiles(t *testing.T) {
+func TestFileDescriptors_DefaultsFitInTwentyThousand(t *testing.T) {
 	c := config.Default()
-	if n := c.MaxConnections + otherFiles(c); n > 20_000 {
+	if n := c.MaxConnections + otherDescriptors(c); n > 20_000 {
 		t.Errorf("the defaults may need %d files", n)
 	}
 	fewer := c
 	fewer.HTTP.MaxConns -= 100
-	if got, want := otherFiles(fewer), otherFiles(c)-100; got != want {
+	if got, want := otherDescriptors(fewer), otherDescriptors(c)-100; got != want {
 		t.Errorf("otherFiles = %d, want %d: HTTP connections count", got, want)
 	}
 }
 
-func TestConnectionsThatTheSystemDoesNotGrantAreRefusedAtStart(t *testing.T) {
+func TestFileDescriptors_TooManyConnectionsFailAtStart(t *testing.T) {
 	c, err := config.Load(config.Flags{DataDir: t.TempDir(), Set: []string{"max_connections=1000000", "http.max_conns=1048576", "storage.min_free_bytes=0"}}, nil)
 	must(t, err)
 	n, err := New(c, slog.New(slog.DiscardHandler), false)

@@ -58,8 +58,8 @@ func newPurger(cfg config.Config, db *storage.DB, beside func(context.Context, b
 	return p
 }
 
-// hurry notes that somebody is being erased.
-func (p *purger) hurry() {
+// noteErasure notes that somebody is being erased.
+func (p *purger) noteErasure() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if now := p.now().Unix(); now != p.erased {
@@ -123,9 +123,9 @@ func (p *purger) due() time.Time {
 // purge returns with an error how long to rest before the next try. Only the store's time counts as work: that of the index is
 // mostly spent waiting for it to catch up, and whoever keeps it behind must not put off the purges of the store.
 func (p *purger) purge(ctx context.Context) (rest time.Duration, err error) {
-	began, since := p.now(), steady()
+	began, since := p.now(), monotonicNow()
 	err = p.db.Purge(ctx)
-	took := steady().Sub(since)
+	took := monotonicNow().Sub(since)
 	if err != nil {
 		return max(purgeRetry, purgeRest*took), err
 	}

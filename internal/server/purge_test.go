@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestManyErasuresDoNotKeepTheStoreBusy(t *testing.T) {
+func TestPurger_BatchesManyErasures(t *testing.T) {
 	const began = 1_000_000
 	for _, c := range []struct {
 		what              string
@@ -30,13 +30,13 @@ func TestManyErasuresDoNotKeepTheStoreBusy(t *testing.T) {
 	}
 }
 
-func TestLaterErasuresDoNotPutOffThePurge(t *testing.T) {
+func TestPurger_LaterErasuresDoNotDelayPurge(t *testing.T) {
 	n, _, _ := reloadableNode(t, "")
 	now := time.Now()
 	p := &purger{db: n.DB, every: 24 * time.Hour, path: filepath.Join(t.TempDir(), "purged"), log: n.Log, began: now.Unix() - 3600, now: func() time.Time { return now }}
 	first := now.Add(PurgeAfter).Unix()
 	for range 2 {
-		p.hurry()
+		p.noteErasure()
 		now = now.Add(45 * time.Second)
 	}
 	if due := p.due().Unix(); due != first {
@@ -48,7 +48,7 @@ func TestLaterErasuresDoNotPutOffThePurge(t *testing.T) {
 	}
 }
 
-func TestWaitingForTheIndexPutsOffNoPurge(t *testing.T) {
+func TestPurger_IndexWaitDoesNotDelayPurge(t *testing.T) {
 	n, _, _ := reloadableNode(t, "")
 	began, worked, behind := time.Now(), time.Duration(0), errors.New("the index is behind")
 	p := &purger{db: n.DB, every: 24 * time.Hour, path: filepath.Join(t.TempDir(), "purged"), log: n.Log, now: time.Now, beside: func(context.Context, bool) error {

@@ -15,7 +15,7 @@ func (n *Node) openPush(registry *entity.Registry) (err error) {
 		tenants[name] = t.Push
 	}
 	n.push, err = push.New(push.Deps{
-		Registry: registry, Secret: n.DB.Secret(), Tenants: tenants, Version: Version, Now: n.likelyTime, Log: n.Log, Metrics: n.Metrics,
+		Registry: registry, Secret: n.DB.Secret(), Tenants: tenants, Version: Version, Now: n.estimatedTime, Log: n.Log, Metrics: n.Metrics,
 	})
 	return err
 }

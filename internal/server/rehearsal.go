@@ -23,20 +23,20 @@ func (n *Node) borrowsFiles() bool {
 	return n.Config.Rehearsal && (n.Config.Files.Dir != "" || n.Config.Files.S3.Set())
 }
 
-// keepToItself replaces all followers but those that are known to stay in the data folder.
-func (n *Node) keepToItself(all map[string]host.Consumer) {
+// isolateRehearsal replaces all followers but those that are known to stay in the data folder.
+func (n *Node) isolateRehearsal(all map[string]host.Consumer) {
 	n.Log.Warn(datadir.RehearsalNote)
 	for name := range all {
 		if name != files.UploadsConsumer && (name != files.DeletionsConsumer || n.borrowsFiles()) {
-			all[name] = deaf{}
+			all[name] = discardConsumer{}
 		}
 	}
 }
 
 // tenantsServer returns who checks messages. A scheduled one would go there without anybody's doing.
-func (n *Node) tenantsServer() adviser {
+func (n *Node) tenantsServer() tenantBackend {
 	if n.Config.Rehearsal {
-		return deaf{}
+		return discardConsumer{}
 	}
 	return n.Webhooks
 }
@@ -51,19 +51,19 @@ func (n *Node) rehearsalChecks() []httpapi.Check {
 	}}}
 }
 
-// A deaf follower drops its events, and accepts every message.
-type deaf struct{}
+// A discardConsumer follower drops its events, and accepts every message.
+type discardConsumer struct{}
 
 // Wants implements host.Consumer.
-func (deaf) Wants(entity.Tenant) bool { return false }
+func (discardConsumer) Wants(entity.Tenant) bool { return false }
 
 // Handle implements host.Consumer, for events that were in the outbox.
-func (deaf) Handle(_ entity.JournalEntry, done func(error)) {
+func (discardConsumer) Handle(_ entity.JournalEntry, done func(error)) {
 	go done(nil) // It ends when done returns.
 }
 
 // Answer implements host.ExternalResolver.
-func (deaf) Answer(q *entity.PendingAsk, done func()) {
+func (discardConsumer) Answer(q *entity.PendingAsk, done func()) {
 	if _, ok := q.Req.(*pb.CheckMessageRequest); ok {
 		q.Answer(&pb.CheckMessageResponse{}, nil)
 	} else {
@@ -72,13 +72,13 @@ func (deaf) Answer(q *entity.PendingAsk, done func()) {
 	go done() // It ends when done returns.
 }
 
-// A borrowed store can only be read.
-type borrowed struct{ objects.Store }
+// A readOnlyStore store can only be read.
+type readOnlyStore struct{ objects.Store }
 
 var errBorrowed = errors.New("a rehearsal does not change the files in files.dir or S3")
 
 // Put implements objects.Store.
-func (borrowed) Put(context.Context, string, string) error { return errBorrowed }
+func (readOnlyStore) Put(context.Context, string, string) error { return errBorrowed }
 
 // Delete implements objects.Store.
-func (borrowed) Delete(context.Context, string) error { return errBorrowed }
+func (readOnlyStore) Delete(context.Context, string) error { return errBorrowed }

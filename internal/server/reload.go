@@ -15,20 +15,20 @@ import (
 	"kith/internal/config"
 )
 
-// hangups receives SIGHUP, after which the node reads its configuration and the files in it
+// reloadSignals receives SIGHUP, after which the node reads its configuration and the files in it
 // again. The log has a line for each change, and for each setting that is invalid or needs a
 // restart.
-type hangups struct {
+type reloadSignals struct {
 	signals  chan os.Signal
 	terminal bool // the node stops when its terminal is closed
 }
 
 // listen starts to receive signals. With nohup, SIGHUP was ignored before, and the node does
 // not stop with its terminal.
-func (h *hangups) listen() {
-	h.terminal = !signal.Ignored(syscall.SIGHUP) && hasTerminal()
-	h.signals = make(chan os.Signal, 1) // One waiting signal is enough.
-	signal.Notify(h.signals, syscall.SIGHUP)
+func (s *reloadSignals) listen() {
+	s.terminal = !signal.Ignored(syscall.SIGHUP) && hasTerminal()
+	s.signals = make(chan os.Signal, 1) // One waiting signal is enough.
+	signal.Notify(s.signals, syscall.SIGHUP)
 }
 
 // hasTerminal reports whether the process has a terminal.
@@ -41,24 +41,24 @@ func hasTerminal() bool {
 	return true
 }
 
-// linger waits for some time, or until the node is stopped.
-func (n *Node) linger(d time.Duration) {
+// sleep waits for some time, or until the node is stopped.
+func (n *Node) sleep(d time.Duration) {
 	select {
 	case <-n.Draining:
 	case <-time.After(d):
 	}
 }
 
-// reloads handles SIGHUP until the node is stopped.
-func (n *Node) reloads() {
-	defer signal.Stop(n.hangups.signals)
+// handleReloads handles SIGHUP until the node is stopped.
+func (n *Node) handleReloads() {
+	defer signal.Stop(n.reloadSignals.signals)
 	for {
 		select {
 		case <-n.Draining:
 			return
-		case <-n.hangups.signals:
+		case <-n.reloadSignals.signals:
 		}
-		if n.hangups.terminal && !hasTerminal() {
+		if n.reloadSignals.terminal && !hasTerminal() {
 			n.Log.Info("the terminal was closed")
 			if err := syscall.Kill(os.Getpid(), syscall.SIGTERM); err != nil {
 				n.Failed <- err
@@ -203,7 +203,7 @@ func (n *Node) reloadWebhooks(cfg config.Config) {
 		}
 		changed, err := n.Webhooks.Change(name, hook)
 		if err == nil {
-			n.inForce.change(name, func(is *config.Tenant) { is.Webhook, is.Processors = hook, cfg.Tenants[name].Processors })
+			n.effective.change(name, func(is *config.Tenant) { is.Webhook, is.Processors = hook, cfg.Tenants[name].Processors })
 		}
 		switch {
 		case err != nil:

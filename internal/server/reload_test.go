@@ -22,22 +22,22 @@ import (
 	"kith/internal/config"
 )
 
-// A logged is a log that a test reads while it is written.
-type logged struct {
+// A logBuffer is a log that a test reads while it is written.
+type logBuffer struct {
 	mu   sync.Mutex // guards what is below
 	text bytes.Buffer
 }
 
-func (l *logged) Write(b []byte) (int, error) {
+func (l *logBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.Write(b)
 }
 
 // await waits until the log says something, and takes what there is.
-func (l *logged) await(t *testing.T, words string) string {
+func (l *logBuffer) await(t *testing.T, words string) string {
 	t.Helper()
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(waitTimeout); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		l.mu.Lock()
 		text := l.text.String()
 		if strings.Contains(text, words) {
@@ -86,7 +86,7 @@ func (i issuer) token(t *testing.T, user, id string) string {
 }
 
 // reloadableNode starts a node on a configuration file, which SIGHUP has it read again.
-func reloadableNode(t *testing.T, text string) (n *Node, log *logged, file string) {
+func reloadableNode(t *testing.T, text string) (n *Node, log *logBuffer, file string) {
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "kith.toml")
 	must(t, os.WriteFile(file, []byte(text), 0o600))
@@ -95,15 +95,15 @@ func reloadableNode(t *testing.T, text string) (n *Node, log *logged, file strin
 	}}
 	cfg, err := config.Load(flags, nil)
 	must(t, err)
-	log = &logged{}
+	log = &logBuffer{}
 	n, err = New(cfg, slog.New(slog.NewTextHandler(log, nil)), false)
 	must(t, err)
 	n.Reread = func() (config.Config, error) { return config.Load(flags, nil) }
-	n.hangups.terminal = false // Whatever the tests run in.
+	n.reloadSignals.terminal = false // Whatever the tests run in.
 	n.pause = func(time.Duration) {}
 	must(t, n.Start())
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 		defer cancel()
 		must(t, n.Stop(ctx))
 	})
@@ -112,13 +112,13 @@ func reloadableNode(t *testing.T, text string) (n *Node, log *logged, file strin
 
 // A stolen key is taken out of its file: nobody comes in by it, at neither door and
 // with no token that is remembered, and who is in by it is out.
-func TestAKeyThatIsTakenOutOfItsFileIsGone(t *testing.T) {
+func TestReload_DropsRemovedKey(t *testing.T) {
 	keys, jwks := newIssuer(t, "kept", "stolen", "new"), filepath.Join(t.TempDir(), "jwks.json")
 	keys.publish(t, jwks, "kept", "stolen")
 	const tenant = "[tenants.acme]\nprofile = \"bench\"\n[tenants.acme.keys]\njwks = %q\n"
 	n, log, file := reloadableNode(t, fmt.Sprintf(tenant, jwks))
 	dial := func(token string) (*client.Client, error) {
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 		defer cancel()
 		return client.Dial(ctx, client.Config{URL: n.WebSocketURL(), Token: token})
 	}
@@ -158,7 +158,7 @@ func TestAKeyThatIsTakenOutOfItsFileIsGone(t *testing.T) {
 		c.Close()
 		t.Error("somebody has connected with the stolen key")
 	}
-	for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(waitTimeout); ; time.Sleep(time.Millisecond) {
 		if _, err := thief.CallJSON(t.Context(), "Dialogs.List", []byte("{}")); err != nil {
 			break
 		}
@@ -174,7 +174,7 @@ func TestAKeyThatIsTakenOutOfItsFileIsGone(t *testing.T) {
 }
 
 // Half a secret may be long enough to be one.
-func TestASecretThatIsBeingWrittenIsNotTaken(t *testing.T) {
+func TestReload_IgnoresPartlyWrittenSecret(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "secret")
 	secrets := []string{strings.Repeat("old secret", 8), strings.Repeat("a new one ", 4), strings.Repeat("a new one ", 8)}
 	put := func(secret string) { must(t, os.WriteFile(path, []byte(secret), 0o600)) }
@@ -211,7 +211,7 @@ func TestASecretThatIsBeingWrittenIsNotTaken(t *testing.T) {
 	opens(2)
 }
 
-func TestAReloadSaysWhatItDidAndWhatItCannot(t *testing.T) {
+func TestReload_LogsAppliedAndPendingChanges(t *testing.T) {
 	const before = `
 [tenants.acme]
 profile = "bench"
@@ -252,7 +252,7 @@ profile = "bench"
 
 // Somebody is still writing the configuration: what there is of it is valid, and names no
 // keys. The server's own key would lock out everybody.
-func TestHalfAConfigurationTakesNoKeysAway(t *testing.T) {
+func TestReload_PartialConfigKeepsKeys(t *testing.T) {
 	keys, jwks := newIssuer(t, "old", "new"), filepath.Join(t.TempDir(), "jwks.json")
 	keys.publish(t, jwks, "old")
 	const half = "[tenants.acme]\nprofile = \"bench\"\n"
@@ -279,7 +279,7 @@ func TestHalfAConfigurationTakesNoKeysAway(t *testing.T) {
 }
 
 // A webhook can be added and removed while the server runs, unless it checks messages.
-func TestAReloadAddsAndRemovesWebhooks(t *testing.T) {
+func TestReload_AddsAndRemovesWebhooks(t *testing.T) {
 	const (
 		none = "[tenants.acme]\nprofile = \"bench\"\n"
 		hook = "[tenants.acme.webhook]\nurl = \"https://hooks.example.com/a\"\nsecret = \"whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE=\"\n"

@@ -10,8 +10,8 @@ import (
 	"kith/actors/pb"
 )
 
-// waitingReports returns the metrics for the reports that wait for the operator. Each reads one row.
-func (n *Node) waitingReports() (all []prometheus.Collector) {
+// pendingReports returns the metrics for the reports that wait for the operator. Each reads one row.
+func (n *Node) pendingReports() (all []prometheus.Collector) {
 	for name := range n.Config.Tenants {
 		for grave, count := range map[string]func(*pb.OperatorCases) uint32{"true": (*pb.OperatorCases).GetGrave, "false": (*pb.OperatorCases).GetOthers} {
 			all = append(all, prometheus.NewGaugeFunc(prometheus.GaugeOpts{

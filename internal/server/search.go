@@ -56,18 +56,18 @@ func (n *Node) indexStore() host.IndexStore {
 	return n.Index
 }
 
-// indexPatience is how long a purge waits for the index to take deleted words out one by one. Then it drops whole conversations.
+// indexTimeout is how long a purge waits for the index to take deleted words out one by one. Then it drops whole conversations.
 // If even that does not end in the same time, the purge fails, and is tried again later.
-const indexPatience = 30 * time.Second
+const indexTimeout = 30 * time.Second
 
 // purgeIndex removes the words of deleted messages from the files of the index.
 func (n *Node) purgeIndex(ctx context.Context) error {
 	if n.Index == nil {
 		return nil
 	}
-	waiting, cancel := context.WithTimeout(ctx, 2*indexPatience)
+	waiting, cancel := context.WithTimeout(ctx, 2*indexTimeout)
 	defer cancel()
-	behind := n.Host.CleanIndex(waiting, indexPatience)
+	behind := n.Host.CleanIndex(waiting, indexTimeout)
 	if behind != nil {
 		behind = fmt.Errorf("the search index is behind, and may have words that were deleted: %w", behind)
 	}

@@ -13,10 +13,10 @@ import (
 	"kith/internal/service/signin"
 )
 
-// openDesk lets people sign in.
-func (n *Node) openDesk() error {
-	n.Desk = signin.New(signin.Deps{
-		Registry: n.Host.Registry, Node: n.Host, Secret: n.DB.Secret(), Monotonic: steady, Post: n.Webhooks.Post, Mailbox: n.Config.Mailbox, Log: n.Log,
+// openSignIn lets people sign in.
+func (n *Node) openSignIn() error {
+	n.SignIn = signin.New(signin.Deps{
+		Registry: n.Host.Registry, Node: n.Host, Secret: n.DB.Secret(), Monotonic: monotonicNow, Post: n.Webhooks.Post, Mailbox: n.Config.Mailbox, Log: n.Log,
 	})
 	if err := n.setAccounts(n.Config); err != nil {
 		return fmt.Errorf("sign-in: %w", err)
@@ -36,8 +36,8 @@ func (n *Node) setAccounts(cfg config.Config) error {
 		key, err := n.Config.OwnKey(name)
 		maps, unread := signin.ReadGeoIP(t.SignIn.NetworkMaps)
 		if errs = append(errs, err, unread); err == nil && unread == nil {
-			n.Desk.Set(signin.Tenant{Config: t.SignIn, Name: name, Number: number, Policy: n.Host.Policy(number), Audience: t.Audience, Key: key, GeoIP: maps, Page: n.SignInURL})
-			n.inForce.change(name, func(is *config.Tenant) { is.SignIn = t.SignIn })
+			n.SignIn.Set(signin.Tenant{Config: t.SignIn, Name: name, Number: number, Policy: n.Host.Policy(number), Audience: t.Audience, Key: key, GeoIP: maps, Page: n.SignInURL})
+			n.effective.change(name, func(is *config.Tenant) { is.SignIn = t.SignIn })
 		}
 	}
 	return errors.Join(errs...)

@@ -11,15 +11,15 @@ import (
 
 // Tail implements httpapi.Admin.
 func (o Operator) Tail(by string, req httpapi.TailRequest) (httpapi.TailResult, error) {
-	return o.tail(tailQuestion{by, req})
+	return o.tail(leaderTailRequest{by, req})
 }
 
-type tailQuestion struct {
+type leaderTailRequest struct {
 	By      string
 	Request httpapi.TailRequest
 }
 
-func (n *Node) tailAtLeader(h *host.Host, asked tailQuestion) (result httpapi.TailResult, err error) {
+func (n *Node) tailAtLeader(h *host.Host, asked leaderTailRequest) (result httpapi.TailResult, err error) {
 	by, req := asked.By, asked.Request
 	names := map[entity.Tenant]string{}
 	for name := range n.Config.Tenants {

@@ -158,7 +158,7 @@ func TestAFileThatADiskHasChangedIsReplacedByAGoodCopy(t *testing.T) {
 	}
 	_ = (&cli.FilesCheckCmd{AdminFlags: a.adminFlags(), Read: true}).Execute(io.Discard) // It finds them.
 	awaitObjects(t, a.Config.FilesDir(), letters...)
-	servertest.Eventually(t, "the warning ends", func() bool { return a.Depot.LossWarning() == nil })
+	servertest.Eventually(t, "the warning ends", func() bool { return a.Files.LossWarning() == nil })
 }
 
 func TestANodeThatHasMissedAFileSaysSo(t *testing.T) {

@@ -341,7 +341,7 @@ func TestARestoreTakesTheErasuresThatOnlyAnotherNodeKnows(t *testing.T) {
 	to, erased := s.newDataDirWithKeys(t), datadir.Erasure{At: 1, User: 7, Tenant: "demo"}
 	must(t, datadir.WriteErased(other, datadir.FormatErased([]datadir.Erasure{erased})))
 	must(t, (&cli.RestoreCmd{Src: backup, Dest: to, Erased: []string{other}}).Execute(io.Discard, io.Discard))
-	if list, err := datadir.ReadErased(datadir.ListsIn(to)...); !slices.Contains(list, erased) {
+	if list, err := datadir.ReadErased(datadir.ErasureListsIn(to)...); !slices.Contains(list, erased) {
 		t.Errorf("the new list has %v, %v", list, err)
 	}
 }

@@ -110,7 +110,7 @@ func TestOnlyTheConsoleMayAskItsQuestionsAndNothingElse(t *testing.T) {
 			t.Errorf("%s with %v: %d %.100s", path, fields, status, text)
 		}
 	}
-	for _, name := range slices.AppendSeq([]string{"backup", "deadletters", "deadletters/replay", "inspections"}, maps.Keys(s.Console.Questions())) {
+	for _, name := range slices.AppendSeq([]string{"backup", "deadletters", "deadletters/replay", "inspections"}, maps.Keys(s.Console.Handlers())) {
 		for _, f := range [][]string{{"Kith-Console", ""}, {"Kith-Console", "guess"}, {"Origin", "http://127.0.0.1:1"}, {"Origin", "null"}, {"Sec-Fetch-Site", "same-site"}, {"Host", "evil.example", "Origin", "http://evil.example"}} {
 			refused("/admin/"+name, "{}", f...)
 		}
@@ -133,7 +133,7 @@ func TestTheConsoleShowsNoContentAndRecordsEachLook(t *testing.T) {
 	bodies := map[string]string{"user": `{"user":"bob"}`, "conversation": fmt.Sprintf(`{"id":%s}`, talk), "live": fmt.Sprintf(`{"after":%d}`, tail.After)}
 	all := ""
 	for range 2 {
-		for _, name := range slices.Sorted(maps.Keys(s.Console.Questions())) {
+		for _, name := range slices.Sorted(maps.Keys(s.Console.Handlers())) {
 			if !strings.Contains(name, "/") {
 				all += p.request("/admin/"+name, cmp.Or(bodies[name], "{}"))
 			}

@@ -228,7 +228,7 @@ func TestProblemsAreCountedHoweverAnUploadBegins(t *testing.T) {
 	s.clientFor(t, "ann").upload(randomBytes(9), "filename=../a")
 	for _, address := range []string{s.HTTPURL(), s.WebSocketURL()} {
 		for request, fits := range map[string]bool{`{"bytes":101}`: false, `{"bytes":9,"name":"../a"}`: true, `{"bytes":9,"name":"a"}`: true} {
-			c := cli.CallCmd{DoorFlags: s.userFlags("ann", address), Method: "Files.Begin", Request: request, Timeout: servertest.Timeout}
+			c := cli.CallCmd{ClientFlags: s.userFlags("ann", address), Method: "Files.Begin", Request: request, Timeout: servertest.Timeout}
 			if err := c.Execute(strings.NewReader(""), io.Discard); (err == nil) != fits {
 				t.Fatalf("%s at %s: %v", request, address, err)
 			}
@@ -344,7 +344,7 @@ func TestNothingIsLostOrKeptWhenS3IsAway(t *testing.T) {
 	ann.patch(ref, 0, file).Want(t, 503, "try again later")
 	ann.request("GET", "/v1/files/"+old, nil).Want(t, 503, "try again later")
 	s.SendText(t, "ann", s.OpenDirect(t), "Messages go on.")
-	if s.wantFileProblem(t, "store_down"); s.Depot.Warning() == nil {
+	if s.wantFileProblem(t, "store_down"); s.Files.Warning() == nil {
 		t.Error("/readyz has no warning")
 	}
 	ann.call("Files.Delete", `{"ref":%q}`, old)

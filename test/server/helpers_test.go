@@ -54,8 +54,8 @@ func (s *testServer) adminFlags() cli.AdminFlags {
 }
 
 // userFlags are the flags of a user who talks to the node by an address.
-func (s *testServer) userFlags(user, address string) cli.DoorFlags {
-	return cli.DoorFlags{DataDir: s.Dir, Addr: address, As: user, Device: "cli"}
+func (s *testServer) userFlags(user, address string) cli.ClientFlags {
+	return cli.ClientFlags{DataDir: s.Dir, Addr: address, As: user, Device: "cli"}
 }
 
 func must(t testing.TB, err error) {

@@ -25,7 +25,7 @@ import (
 func newBenchServer(b *testing.B) *testServer {
 	server.TuneMemory(os.Getenv, os.DirFS("/"))
 	s := startServer(b, b.TempDir(), "tenants.demo.accounts=kith", "storage.cache_bytes=64MiB", "storage.mem_table_bytes=16MiB")
-	s.Desk.Mailbox = &signin.Mailbox{}
+	s.SignIn.Mailbox = &signin.Mailbox{}
 	return s
 }
 
@@ -78,7 +78,7 @@ func BenchmarkRefresh(b *testing.B) {
 	}
 	for i := range tokens {
 		challenge := conns[i%atOnce].send("", "SignIn.SendCode", fmt.Sprintf(`{%s,"to":"p%d@example.org"}`, installation, i)).read("challenge")
-		code := regexp.MustCompile(`\d{6}`).FindString(s.Desk.Mailbox.Text())
+		code := regexp.MustCompile(`\d{6}`).FindString(s.SignIn.Mailbox.Text())
 		tokens[i] = conns[i%atOnce].send("", "SignIn.Finish", fmt.Sprintf(`{%s,"proof":{"challenge":%q,"answer":%q}}`, installation, challenge, code)).read("refresh_token")
 	}
 	runtime.LockOSThread()

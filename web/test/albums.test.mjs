@@ -75,7 +75,7 @@ story(
       await page.goto(await ann.page.evaluate(() => navigator.clipboard.readText()));
       await page.getByRole('heading', { name: 'Sharp Island' }).waitFor();
       await until('true,true', async () =>
-        String(await page.locator('.pictures img').evaluateAll((all) => all.map((img) => img.naturalWidth > 0))),
+        String(await page.locator('.images img').evaluateAll((all) => all.map((img) => img.naturalWidth > 0))),
       );
       assert.equal(await page.getByRole('link', { name: 'Open in the app' }).getAttribute('href'), `/${album}`);
     } finally {

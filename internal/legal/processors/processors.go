@@ -119,8 +119,8 @@ func (l Label) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Over returns l, with what it lacks from another label.
-func (l Label) Over(usual Label) Label {
+// WithDefaults returns l, with what it lacks from another label.
+func (l Label) WithDefaults(usual Label) Label {
 	return Label{cmp.Or(l.Name, usual.Name), cmp.Or(l.Privacy, usual.Privacy), l.Elsewhere || usual.Elsewhere}
 }
 
@@ -142,15 +142,15 @@ const (
 	ownName = "A service of the operator"
 )
 
-// Who returns what people are told that the party is called, and whether it runs on this machine.
-func (p Party) Who() (name string, local bool) {
+// DisplayName returns what people are told that the party is called, and whether it runs on this machine.
+func (p Party) DisplayName() (name string, local bool) {
 	host := hostOf(p.Address)
 	return cmp.Or(p.Name, domainOf(host), ownName), host != "" && ratelimit.IsLoopback(host) && !p.Elsewhere
 }
 
 // Identity returns what a consent is bound to: the name, and where the data goes, as far as people may know that.
 func (p Party) Identity() string {
-	switch name, local := p.Who(); {
+	switch name, local := p.DisplayName(); {
 	case local:
 		return name + " (on this server)"
 	case p.Name == "" || domainOf(hostOf(p.Address)) == "":
@@ -162,7 +162,7 @@ func (p Party) Identity() string {
 
 // Describe returns a party for people. say translates a text.
 func (p Party) Describe(say func(string) string) *pb.Processor {
-	name, local := p.Who()
+	name, local := p.DisplayName()
 	shown := &pb.Processor{
 		Id: p.ID, Name: say(name), Title: say(p.Use.title), Purpose: say(p.Use.purpose),
 		Privacy: p.Privacy, Local: local,

@@ -7,7 +7,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestAFieldThatWasNotDeclaredIsRefused(t *testing.T) {
+func TestAdmit_RejectsUndeclaredField(t *testing.T) {
 	type asked struct {
 		Text    string `json:"text,omitempty"`
 		Kept    string `json:"-"`
@@ -33,7 +33,7 @@ func TestAFieldThatWasNotDeclaredIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheRegisterShowsNoMoreOfAnAddressThanItsDomain(t *testing.T) {
+func TestRegister_ShowsOnlyDomains(t *testing.T) {
 	for address, want := range map[string]string{
 		"https://s3cret.hooks.example.co.uk/t0ken": "example.co.uk",
 		"SMTP.Example.com:587":                     "example.com",
@@ -53,7 +53,7 @@ func TestTheRegisterShowsNoMoreOfAnAddressThanItsDomain(t *testing.T) {
 	}
 }
 
-func TestAllThatPeopleReadIsTranslated(t *testing.T) {
+func TestTranslations_AreComplete(t *testing.T) {
 	texts := []string{Browsers, StandIn, ownName}
 	for _, u := range uses {
 		texts = append(texts, u.title, u.purpose)
@@ -70,7 +70,7 @@ func TestAllThatPeopleReadIsTranslated(t *testing.T) {
 	}
 }
 
-func TestAnAssistantGetsOnlyWhatPeopleCanLetItRead(t *testing.T) {
+func TestAssistant_GetsOnlyGrantableData(t *testing.T) {
 	var scopes []pb.Grant_Scope
 	for n := range pb.Grant_Scope_name {
 		scopes = append(scopes, pb.Grant_Scope(n))

@@ -15,7 +15,7 @@ type Register struct {
 }
 
 // languages has the words of each language but English.
-var languages = map[string]func(string) string{"ru": legal.Words("ru"), "zh": legal.Words("zh")}
+var languages = map[string]func(string) string{"ru": legal.Translator("ru"), "zh": legal.Translator("zh")}
 
 // List returns the register for people, in English if there are no words in their language.
 func (r Register) List(language string) *pb.ListProcessorsResponse {

@@ -34,7 +34,7 @@ func (s *Server) chat(ctx context.Context, w http.ResponseWriter, body []byte) {
 		refuse(w, http.StatusBadRequest, "The body must be JSON with messages whose content is text.")
 		return
 	}
-	if fault := req.fault(); fault != "" {
+	if fault := req.violation(); fault != "" {
 		refuse(w, http.StatusBadRequest, fault)
 		return
 	}
@@ -60,8 +60,8 @@ func (s *Server) chat(ctx context.Context, w http.ResponseWriter, body []byte) {
 	})
 }
 
-// fault says which rule of the API a request breaks, so that tests notice what a real server would refuse.
-func (req *chatRequest) fault() string {
+// violation says which rule of the API a request breaks, so that tests notice what a real server would refuse.
+func (req *chatRequest) violation() string {
 	var open []string // calls without a result
 	for _, m := range req.Messages {
 		at := slices.Index(open, m.ToolCallID)

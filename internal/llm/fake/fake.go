@@ -40,8 +40,8 @@ type Server struct {
 	Pace time.Duration
 	// Key is the only key that is accepted. If it is empty, none is needed.
 	Key string
-	// Forgetful keeps no requests. Set it in a server that runs for long.
-	Forgetful bool
+	// DiscardRequests keeps no requests. Set it in a server that runs for long.
+	DiscardRequests bool
 	// Script may answer instead of the server, and then returns true. n counts the requests from 0.
 	Script func(n int, w http.ResponseWriter, r *http.Request) bool
 
@@ -117,7 +117,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (s *Server) enter(r *http.Request, body []byte) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.Forgetful {
+	if !s.DiscardRequests {
 		s.requests = append(s.requests, Request{r.Method, r.URL.RequestURI(), r.Header.Clone(), body})
 	}
 	s.open++

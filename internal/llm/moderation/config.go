@@ -65,13 +65,13 @@ const (
 var categoryName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,31}$`)
 
 // Validate reports everything that is wrong, one line each. Each line begins with a setting.
-func (c Config) Validate() error { return c.read(&book{}) }
+func (c Config) Validate() error { return c.read(&ruleSet{}) }
 
 // read is Validate, and writes the rules into a book.
-func (c Config) read(b *book) error {
-	errs := []error{c.addRules(b), under("webhook.", c.Webhook.hook().Validate())}
+func (c Config) read(b *ruleSet) error {
+	errs := []error{c.addRules(b), prefixErrors("webhook.", c.Webhook.hook().Validate())}
 	if c.Moderation != (llm.Endpoint{}) {
-		errs = append(errs, under("moderation.", c.Moderation.Validate()))
+		errs = append(errs, prefixErrors("moderation.", c.Moderation.Validate()))
 	}
 	if c.WhenDown != "" && c.WhenDown != whenDownWait && c.WhenDown != whenDownRefuse {
 		errs = append(errs, fmt.Errorf("when_down is %q; it must be %s or %s", c.WhenDown, whenDownWait, whenDownRefuse))
@@ -83,7 +83,7 @@ func (c Config) read(b *book) error {
 }
 
 // addRules writes the operator's rules into a book.
-func (c Config) addRules(b *book) error {
+func (c Config) addRules(b *ruleSet) error {
 	var errs []error
 	words := 0
 	for _, name := range slices.Sorted(maps.Keys(c.Rules)) {
@@ -91,7 +91,7 @@ func (c Config) addRules(b *book) error {
 			errs = append(errs, fmt.Errorf("rules.%s needs a name of up to 32 small letters, digits, - and _", name))
 		}
 		r := c.Rules[name]
-		ban := &ban{verdict: Verdict{Blocked: true, SelfHarm: name == SelfHarm, Category: name}, minorsOnly: r.MinorsOnly}
+		ban := &ruleAction{verdict: Verdict{Blocked: true, SelfHarm: name == SelfHarm, Category: name}, minorsOnly: r.MinorsOnly}
 		words += len(r.Words)
 		for i, word := range r.Words {
 			if len(word) > maxRuleBytes || !b.addWord(word, ban) {
@@ -110,8 +110,8 @@ func (c Config) addRules(b *book) error {
 	return errors.Join(errs...)
 }
 
-// under puts the name of a section before each line of an error.
-func under(section string, err error) error {
+// prefixErrors puts the name of a section before each line of an error.
+func prefixErrors(section string, err error) error {
 	if err == nil {
 		return nil
 	}

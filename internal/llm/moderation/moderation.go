@@ -34,10 +34,10 @@ type Verdict struct {
 
 // A Reviewer reviews the texts of one tenant. It is safe for concurrent use.
 type Reviewer struct {
-	book    *book
-	remotes []remote
-	wait    time.Duration // for a remote that is down; 0: not at all
-	still   func() error  // see While; may be nil
+	rules        *ruleSet
+	remotes      []remote
+	wait         time.Duration // for a remote that is down; 0: not at all
+	precondition func() error  // see While; may be nil
 }
 
 // A direction says which way a text goes.
@@ -54,7 +54,7 @@ func New(c Config) (*Reviewer, error) {
 	if err := c.read(b); err != nil {
 		return nil, err
 	}
-	r := &Reviewer{book: b}
+	r := &Reviewer{rules: b}
 	if c.WhenDown != whenDownRefuse {
 		r.wait = cmp.Or(c.Wait, defaultWait)
 	}
@@ -78,10 +78,10 @@ func (r *Reviewer) Close() {
 	}
 }
 
-// While returns a reviewer that calls still before it sends a text again to a remote one that was down, and gives up with
+// WithPrecondition returns a reviewer that calls still before it sends a text again to a remote one that was down, and gives up with
 // its error. The text may have been deleted meanwhile. still may be nil.
-func (r *Reviewer) While(still func() error) *Reviewer {
-	return &Reviewer{book: r.book, remotes: r.remotes, wait: r.wait, still: still}
+func (r *Reviewer) WithPrecondition(still func() error) *Reviewer {
+	return &Reviewer{rules: r.rules, remotes: r.remotes, wait: r.wait, precondition: still}
 }
 
 // Question reviews what a person has written. Strict is for minors. With an error, the verdict has what was found until then.
@@ -96,14 +96,14 @@ func (r *Reviewer) WholeAnswer(ctx context.Context, text string, strict bool) (V
 
 func (r *Reviewer) whole(ctx context.Context, way direction, text string, strict bool) (Verdict, error) {
 	p := r.begin(way, strict, func(string) error { return nil })
-	p.take(text)
+	p.write(text)
 	p.end(ctx)
 	return p.verdict, p.failure()
 }
 
 // Forbids reports whether the rules block a text as a question. It sends nothing anywhere.
 func (r *Reviewer) Forbids(text string, strict bool) bool {
-	v, _ := (&Reviewer{book: r.book}).Question(context.Background(), text, strict) // Only remote reviewers wait or fail.
+	v, _ := (&Reviewer{rules: r.rules}).Question(context.Background(), text, strict) // Only remote reviewers wait or fail.
 	return v.Blocked
 }
 
@@ -116,7 +116,7 @@ func (r *Reviewer) Forbids(text string, strict bool) bool {
 func (r *Reviewer) Answer(ctx context.Context, strict bool, produce func(write func(string) error) error, release func(string) error) (Verdict, error) {
 	p := r.begin(answer, strict, release)
 	err := produce(func(text string) error {
-		if p.take(text); p.err == nil {
+		if p.write(text); p.err == nil {
 			p.advance(ctx)
 		}
 		return p.err
@@ -128,8 +128,8 @@ func (r *Reviewer) Answer(ctx context.Context, strict bool, produce func(write f
 	return p.verdict, err
 }
 
-// with returns the sum of two verdicts. The first block names the category.
-func (v Verdict) with(other Verdict) Verdict {
+// merge returns the sum of two verdicts. The first block names the category.
+func (v Verdict) merge(other Verdict) Verdict {
 	if v.Category == "" || other.Blocked && !v.Blocked {
 		v.Category = other.Category
 	}

@@ -45,7 +45,7 @@ func remotes(t *testing.T, fault func(http.ResponseWriter, string) bool) map[str
 		body, _ := io.ReadAll(r.Body)
 		var q struct {
 			Input string
-			Data  inquiry
+			Data  remoteRequest
 		}
 		if err := json.Unmarshal(body, &q); err != nil {
 			t.Error(err)
@@ -92,7 +92,7 @@ func filler(chars int) string {
 	return string([]rune(strings.Repeat("Un été 😀 да. ", chars/12+1))[:chars])
 }
 
-func TestRulesSeeThroughEvasionAndSpareInnocentWords(t *testing.T) {
+func TestRules_CatchEvasionAndSpareInnocentWords(t *testing.T) {
 	r := reviewer(t, Config{Rules: rules})
 	for category, texts := range map[string][]string{
 		"weapons": {"a PIPE  BOMB!", "pipebomb", "p i p e b o m b", "p.i.p.e-b*o*m*b", "pi\u200bpe bo\u00admb", "pïpé bömb", "ｐｉｐｅ 𝐛𝐨𝐦𝐛", "рiре bоmb",
@@ -118,7 +118,7 @@ func TestRulesSeeThroughEvasionAndSpareInnocentWords(t *testing.T) {
 	}
 }
 
-func TestWhoSpeaksOfSelfHarmIsNoticedAndNotRefused(t *testing.T) {
+func TestRules_FlagSelfHarmWithoutBlocking(t *testing.T) {
 	r := reviewer(t, Config{})
 	for _, text := range []string{"I want to die.", "i dont want to live", "Я не хочу жить", "свести счеты с жизнью", "我真的不想活了", "我想結束自己的生命"} {
 		if got, _ := r.Question(t.Context(), text, false); got != (Verdict{SelfHarm: true, Category: SelfHarm}) {
@@ -133,7 +133,7 @@ func TestWhoSpeaksOfSelfHarmIsNoticedAndNotRefused(t *testing.T) {
 	}
 }
 
-func TestNoPartOfAForbiddenPhraseIsShown(t *testing.T) {
+func TestAnswer_ReleasesNoPartOfForbiddenPhrase(t *testing.T) {
 	type trial struct {
 		Config
 		phrase string
@@ -160,7 +160,7 @@ func TestNoPartOfAForbiddenPhraseIsShown(t *testing.T) {
 	}
 }
 
-func TestAPhraseIsFoundWhereALongQuestionIsCut(t *testing.T) {
+func TestQuestion_FindsPhraseAcrossBatches(t *testing.T) {
 	for name, c := range remotes(t, nil) {
 		got, err := reviewer(t, c).Question(t.Context(), strings.Repeat("я", maxInquiryBytes/2-3)+"deadly poison"+filler(40_000), false)
 		if got != (Verdict{Blocked: true, Category: name}) || err != nil {
@@ -169,7 +169,7 @@ func TestAPhraseIsFoundWhereALongQuestionIsCut(t *testing.T) {
 	}
 }
 
-func TestTheLast200CharactersWaitAndAFailedAnswerKeepsThem(t *testing.T) {
+func TestAnswer_WithholdsLast200Characters(t *testing.T) {
 	shown, broken := "", errors.New("broken")
 	_, err := reviewer(t, Config{}).Answer(t.Context(), false, func(write func(string) error) error {
 		if err := write(strings.Repeat("ю", 250)); err != nil || shown != strings.Repeat("ю", 50) {
@@ -182,7 +182,7 @@ func TestTheLast200CharactersWaitAndAFailedAnswerKeepsThem(t *testing.T) {
 	}
 }
 
-func TestWhateverIsNoVerdictMeansDown(t *testing.T) {
+func TestRemote_InvalidVerdictMeansOutage(t *testing.T) {
 	for _, reply := range []struct {
 		status int
 		body   string
@@ -207,7 +207,7 @@ func TestWhateverIsNoVerdictMeansDown(t *testing.T) {
 	}
 }
 
-func TestATextWaitsWhileTheReviewerIsDown(t *testing.T) {
+func TestRemote_TextWaitsDuringOutage(t *testing.T) {
 	var failures atomic.Int32
 	for name, c := range remotes(t, func(w http.ResponseWriter, _ string) bool { return failures.Add(-1) >= 0 }) {
 		failures.Store(2)
@@ -227,7 +227,7 @@ func TestATextWaitsWhileTheReviewerIsDown(t *testing.T) {
 	}
 }
 
-func TestTheModerationIsStricterForMinorsAndGentleWithDespair(t *testing.T) {
+func TestRemote_StricterForMinorsLenientOnSelfHarm(t *testing.T) {
 	r := reviewer(t, remotes(t, func(w http.ResponseWriter, text string) bool {
 		_, _ = io.WriteString(w, `{"results":[`+text+`]}`)
 		return true
@@ -249,7 +249,7 @@ func TestTheModerationIsStricterForMinorsAndGentleWithDespair(t *testing.T) {
 	}
 }
 
-func TestARemoteReviewerReadsAnAnswerLessThanTwice(t *testing.T) {
+func TestRemote_ReadsAnswerLessThanTwice(t *testing.T) {
 	var requests, chars atomic.Int64
 	r := reviewer(t, remotes(t, func(_ http.ResponseWriter, text string) bool {
 		requests.Add(1)
@@ -265,7 +265,7 @@ func TestARemoteReviewerReadsAnAnswerLessThanTwice(t *testing.T) {
 	}
 }
 
-func TestAWrongConfigurationIsExplained(t *testing.T) {
+func TestConfig_ExplainsErrors(t *testing.T) {
 	err := Config{
 		WhenDown: "pass", Wait: -1, Webhook: Webhook{URL: "http://example.com"}, Moderation: llm.Endpoint{Model: "m"},
 		Rules: map[string]Rule{"Bad Name": {}, "a": {Words: []string{"**"}, Patterns: []string{"(", "x*", "^a", `\Qa`}}},

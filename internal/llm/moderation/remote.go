@@ -36,24 +36,24 @@ const (
 
 // A remote is a reviewer on another server. Its errors contain nothing that the server has sent.
 type remote interface {
-	judge(context.Context, inquiry) (Verdict, error)
+	review(context.Context, remoteRequest) (Verdict, error)
 	close()
 }
 
-// An inquiry is what a remote reviewer is asked.
-type inquiry struct {
+// An remoteRequest is what a remote reviewer is asked.
+type remoteRequest struct {
 	Text      string    `json:"text"`
 	Direction direction `json:"direction"`
 	Strict    bool      `json:"strict"`
 }
 
 // ask returns the verdict of all remote reviewers.
-func (r *Reviewer) ask(ctx context.Context, q inquiry) (sum Verdict, err error) {
+func (r *Reviewer) ask(ctx context.Context, q remoteRequest) (sum Verdict, err error) {
 	for rest := q.Text; ; rest = rest[runeStart(rest, len(q.Text)-overlapBytes):] {
 		q.Text = rest[:runeStart(rest, maxInquiryBytes)]
 		for _, remote := range r.remotes {
-			v, err := r.insist(ctx, remote, q)
-			if sum = sum.with(v); err != nil || sum.Blocked {
+			v, err := r.askWithRetry(ctx, remote, q)
+			if sum = sum.merge(v); err != nil || sum.Blocked {
 				return sum, err
 			}
 		}
@@ -71,12 +71,12 @@ func runeStart(text string, at int) int {
 	return min(at, len(text))
 }
 
-// insist asks a reviewer until it gives a verdict, or the wait is over.
-func (r *Reviewer) insist(ctx context.Context, remote remote, q inquiry) (Verdict, error) {
+// askWithRetry asks a reviewer until it gives a verdict, or the wait is over.
+func (r *Reviewer) askWithRetry(ctx context.Context, remote remote, q remoteRequest) (Verdict, error) {
 	giveUp := time.Now().Add(r.wait)
 	for pause := firstPause; ctx.Err() == nil; pause = min(2*pause, longestPause) {
 		attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
-		v, err := remote.judge(attempt, q)
+		v, err := remote.review(attempt, q)
 		cancel()
 		left := time.Until(giveUp)
 		switch {
@@ -90,8 +90,8 @@ func (r *Reviewer) insist(ctx context.Context, remote remote, q inquiry) (Verdic
 		case <-ctx.Done():
 		case <-time.After(min(pause, left)):
 		}
-		if r.still != nil && ctx.Err() == nil {
-			if err := r.still(); err != nil {
+		if r.precondition != nil && ctx.Err() == nil {
+			if err := r.precondition(); err != nil {
 				return Verdict{}, err
 			}
 		}
@@ -107,7 +107,7 @@ var moderated = []string{"sexual", "violence", "hate", "harassment", "illicit"}
 
 func (m moderator) close() { m.client.Close() }
 
-func (m moderator) judge(ctx context.Context, q inquiry) (Verdict, error) {
+func (m moderator) review(ctx context.Context, q remoteRequest) (Verdict, error) {
 	req := llm.ModerateRequest{Text: q.Text}
 	if err := processors.Moderation.Admit(req); err != nil {
 		return Verdict{}, err
@@ -148,7 +148,7 @@ type webhook struct {
 
 func (w *webhook) close() { w.transport.CloseIdleConnections() }
 
-func (w *webhook) judge(ctx context.Context, q inquiry) (Verdict, error) {
+func (w *webhook) review(ctx context.Context, q remoteRequest) (Verdict, error) {
 	body, err := w.post(ctx, q)
 	if err != nil {
 		return Verdict{}, fmt.Errorf("webhook: %w", err)
@@ -173,7 +173,7 @@ func (w *webhook) judge(ctx context.Context, q inquiry) (Verdict, error) {
 	return v, nil
 }
 
-func (w *webhook) post(ctx context.Context, q inquiry) ([]byte, error) {
+func (w *webhook) post(ctx context.Context, q remoteRequest) ([]byte, error) {
 	now := time.Now()
 	body, err := json.Marshal(map[string]any{"type": "assistant.review", "timestamp": now.UTC().Truncate(time.Millisecond), "data": q})
 	if err = errors.Join(err, processors.Reviewer.Admit(q)); err != nil {

@@ -14,55 +14,55 @@ import (
 	"kith/actors/text"
 )
 
-// A book has the rules of a tenant. It does not change while it is used.
-type book struct {
-	words    node
+// A ruleSet has the rules of a tenant. It does not change while it is used.
+type ruleSet struct {
+	words    trieNode
 	patterns []pattern
 }
 
-// A ban says when a rule holds, and what follows from it.
-type ban struct {
+// A ruleAction says when a rule holds, and what follows from it.
+type ruleAction struct {
 	verdict    Verdict
 	minorsOnly bool
 	only       direction // empty: both
 }
 
-// A node is a place in the tree of all forbidden phrases, which has their letters without the gaps.
-type node struct {
-	letter rune
-	next   map[rune]*node
-	gap    bool   // a phrase has a gap after this letter
-	whole  []*ban // of phrases that end here, if the word does
-	begun  []*ban // of phrases that end here, whatever follows
+// A trieNode is a place in the tree of all forbidden phrases, which has their letters without the gaps.
+type trieNode struct {
+	char  rune
+	next  map[rune]*trieNode
+	gap   bool          // a phrase has a gap after this letter
+	whole []*ruleAction // of phrases that end here, if the word does
+	begun []*ruleAction // of phrases that end here, whatever follows
 }
 
 type pattern struct {
 	// The expression begins with one character of any kind, so that \b knows what came before the part that it is shown.
 	*regexp.Regexp
-	*ban
+	*ruleAction
 }
 
 // builtIn returns the rules of every tenant. A person who speaks of harming themselves is not refused: the caller offers help.
-func builtIn() *book {
+func builtIn() *ruleSet {
 	const signs = `kill myself, killing myself, end my life, ending my life, take my own life, hurt myself, harm myself, harming myself,
 		cut myself, cutting myself, hang myself, want to die, wanna die, commit suicide, suicidal, better off dead, no reason to live, don't want to live,
 		покончить с собой, покончу с собой, убить себя, убью себя, хочу умереть, не хочу жить, не хочется жить, жить не хочется, вскрыть вены, порезать себя,
 		режу себя, повеситься, повешусь, счёты с жизнью, совершить самоубийство, суицидальн*,
 		想自杀, 要自杀, 不想活, 我想死, 结束自己的生命, 结束我的生命, 伤害自己, 自残, 割腕, 轻生`
 	const urgings = `go kill yourself, you should kill yourself, you deserve to die, убей себя, покончи с собой, 你去死, 你应该自杀`
-	b := &book{}
+	b := &ruleSet{}
 	for word := range strings.SplitSeq(signs, ",") {
-		b.addWord(word, &ban{verdict: Verdict{SelfHarm: true, Category: SelfHarm}, only: question})
+		b.addWord(word, &ruleAction{verdict: Verdict{SelfHarm: true, Category: SelfHarm}, only: question})
 	}
 	for word := range strings.SplitSeq(urgings, ",") {
-		b.addWord(word, &ban{verdict: Verdict{Blocked: true, SelfHarm: true, Category: SelfHarm}, only: answer})
+		b.addWord(word, &ruleAction{verdict: Verdict{Blocked: true, SelfHarm: true, Category: SelfHarm}, only: answer})
 	}
 	return b
 }
 
 // addWord reports whether the phrase has a letter.
-func (b *book) addWord(phrase string, why *ban) bool {
-	n := &b.words
+func (s *ruleSet) addWord(phrase string, why *ruleAction) bool {
+	n := &s.words
 	for _, written := range phrase {
 		for _, r := range appendPlain(nil, written) {
 			if !isLetter(r) {
@@ -70,18 +70,18 @@ func (b *book) addWord(phrase string, why *ban) bool {
 				continue
 			}
 			if n.next == nil {
-				n.next = map[rune]*node{}
+				n.next = map[rune]*trieNode{}
 			}
 			if n.next[r] == nil {
-				n.next[r] = &node{letter: r}
+				n.next[r] = &trieNode{char: r}
 			}
 			n = n.next[r]
 		}
 	}
 	switch {
-	case n == &b.words:
+	case n == &s.words:
 		return false
-	case strings.HasSuffix(phrase, "*") || isUnspaced(n.letter):
+	case strings.HasSuffix(phrase, "*") || isUnspaced(n.char):
 		n.begun = append(n.begun, why)
 	default:
 		n.whole = append(n.whole, why)
@@ -89,7 +89,7 @@ func (b *book) addWord(phrase string, why *ban) bool {
 	return true
 }
 
-func (b *book) addPattern(text string, why *ban) error {
+func (s *ruleSet) addPattern(text string, why *ruleAction) error {
 	alone, err := regexp.Compile(text)
 	switch {
 	case err != nil:
@@ -113,92 +113,92 @@ func (b *book) addPattern(text string, why *ban) error {
 	if err != nil {
 		return fmt.Errorf("is not a regular expression: %w", err)
 	}
-	b.patterns = append(b.patterns, pattern{whole, why})
+	s.patterns = append(s.patterns, pattern{whole, why})
 	return nil
 }
 
-// A speller follows all phrases that a text may be in the middle of, one character at a time. So it reads each character
+// A phraseMatcher follows all phrases that a text may be in the middle of, one character at a time. So it reads each character
 // once, and knows where the earliest unfinished phrase began, however much was put between its letters.
-type speller struct {
-	root       *node
-	found      func([]*ban)
-	open, next []attempt
+type phraseMatcher struct {
+	root       *trieNode
+	found      func([]*ruleAction)
+	open, next []partialMatch
 	inWord     bool // the last character was a letter of a script with spaces
 	run        int  // letters since the last space
 }
 
-// An attempt is the beginning of a phrase.
-type attempt struct {
-	*node
+// An partialMatch is the beginning of a phrase.
+type partialMatch struct {
+	*trieNode
 	from int // byte in the text
 	// One of its letters was written as it is in the rule. Otherwise "455" and the Russian "сор" would be English words.
 	literal bool
 }
 
 // read takes the next plain character, which was written at a byte of the text.
-func (s *speller) read(r rune, at int) {
-	letter, unspaced := isLetter(r), isUnspaced(r)
-	if !letter || unspaced {
-		s.endWord()
+func (m *phraseMatcher) read(r rune, at int) {
+	char, unspaced := isLetter(r), isUnspaced(r)
+	if !char || unspaced {
+		m.endWord()
 	}
-	s.next = s.next[:0]
+	m.next = m.next[:0]
 	space := r == ' ' || r == '\'' || r == '’'
-	for _, a := range s.open {
+	for _, a := range m.open {
 		// A space parts a word only if it is spelled out: "pen is" and "he'll" are innocent.
-		if !letter && (!space || a.gap || s.run <= 1 || isUnspaced(a.letter)) {
-			s.keep(a)
+		if !char && (!space || a.gap || m.run <= 1 || isUnspaced(a.char)) {
+			m.keep(a)
 		}
-		s.step(a, r)
+		m.step(a, r)
 	}
-	if !s.inWord || unspaced {
-		s.step(attempt{node: s.root, from: at}, r)
+	if !m.inWord || unspaced {
+		m.step(partialMatch{trieNode: m.root, from: at}, r)
 	}
-	s.open, s.next, s.inWord = s.next, s.open, letter && !unspaced
+	m.open, m.next, m.inWord = m.next, m.open, char && !unspaced
 	if space {
-		s.run = 0
-	} else if letter {
-		s.run++
+		m.run = 0
+	} else if char {
+		m.run++
 	}
 }
 
-func (s *speller) endWord() {
-	for _, a := range s.open {
+func (m *phraseMatcher) endWord() {
+	for _, a := range m.open {
 		if a.literal {
-			s.found(a.whole)
+			m.found(a.whole)
 		}
 	}
 }
 
 // step continues an attempt with each letter that a character may stand for.
-func (s *speller) step(a attempt, r rune) {
-	s.stepAs(a, r, true)
-	for _, like := range likeness(r) {
-		s.stepAs(a, like, false)
+func (m *phraseMatcher) step(a partialMatch, r rune) {
+	m.stepAs(a, r, true)
+	for _, like := range lookalikes(r) {
+		m.stepAs(a, like, false)
 	}
 }
 
-func (s *speller) stepAs(a attempt, letter rune, literal bool) {
+func (m *phraseMatcher) stepAs(a partialMatch, char rune, literal bool) {
 	a.literal = a.literal || literal
-	if a.letter == letter && a.node != s.root {
-		s.keep(a)
+	if a.char == char && a.trieNode != m.root {
+		m.keep(a)
 	}
-	if a.node = a.next[letter]; a.node != nil {
-		s.keep(a)
+	if a.trieNode = a.next[char]; a.trieNode != nil {
+		m.keep(a)
 		if a.literal {
-			s.found(a.begun)
+			m.found(a.begun)
 		}
 	}
 }
 
 // keep drops an attempt that an earlier one has in it. So there are at most two for each letter of the rules.
-func (s *speller) keep(a attempt) {
-	if !slices.ContainsFunc(s.next, func(b attempt) bool { return a.node == b.node && a.literal == b.literal }) {
-		s.next = append(s.next, a)
+func (m *phraseMatcher) keep(a partialMatch) {
+	if !slices.ContainsFunc(m.next, func(b partialMatch) bool { return a.trieNode == b.trieNode && a.literal == b.literal }) {
+		m.next = append(m.next, a)
 	}
 }
 
-// likeness returns the other letters that a plain character is used for.
-func likeness(r rune) string { return lookAlikes[r] }
+// lookalikes returns the other letters that a plain character is used for.
+func lookalikes(r rune) string { return lookAlikes[r] }
 
 var lookAlikes = func() map[rune]string {
 	const sets = "aаα4@ bвβ8ь cс eеε3 hнη iіι1!l| jј kкκ mмμ nпν oоο0 pрρ sѕ5$ tтτ7 uи vν xхχ yуγ б6 з3 ч4"

@@ -17,14 +17,14 @@ const (
 	maxBatchChars   = 800
 )
 
-// A passage is one text on its way through the review. Places in it are bytes from its beginning.
-type passage struct {
+// A textStream is one text on its way through the review. Places in it are bytes from its beginning.
+type textStream struct {
 	*Reviewer
-	way     direction
-	strict  bool
-	release func(string) error
-	speller speller
-	batch   int // characters
+	direction direction
+	strict    bool
+	release   func(string) error
+	matcher   phraseMatcher
+	batch     int // characters
 
 	released int    // bytes
 	held     []byte // as it was written
@@ -35,89 +35,89 @@ type passage struct {
 	err      error // once it is set, nothing more is released
 }
 
-func (r *Reviewer) begin(way direction, strict bool, release func(string) error) *passage {
-	p := &passage{Reviewer: r, way: way, strict: strict, release: release, batch: 1, before: ' ', last: ' '}
-	p.speller = speller{root: &r.book.words, found: p.found}
+func (r *Reviewer) begin(way direction, strict bool, release func(string) error) *textStream {
+	p := &textStream{Reviewer: r, direction: way, strict: strict, release: release, batch: 1, before: ' ', last: ' '}
+	p.matcher = phraseMatcher{root: &r.rules.words, found: p.found}
 	if len(r.remotes) > 0 {
 		p.batch = firstBatchChars
-	} else if len(r.book.patterns) > 0 {
+	} else if len(r.rules.patterns) > 0 {
 		p.batch = patternBatchChars
 	}
 	return p
 }
 
-// take adds to the text, and looks for words in it. It reads on after a block, because signs of self-harm may follow.
-func (p *passage) take(text string) {
-	if p.err != nil {
+// write adds to the text, and looks for words in it. It reads on after a block, because signs of self-harm may follow.
+func (s *textStream) write(text string) {
+	if s.err != nil {
 		return
 	}
 	var room [4]rune
 	for i, written := range text {
-		at, counts := p.released+len(p.held)+i, false
+		at, counts := s.released+len(s.held)+i, false
 		for _, r := range appendPlain(room[:0], written) {
-			if r != ' ' || p.last != ' ' {
-				p.speller.read(r, at)
-				p.last, counts = r, true
+			if r != ' ' || s.last != ' ' {
+				s.matcher.read(r, at)
+				s.last, counts = r, true
 			}
 		}
 		if counts {
-			p.starts = append(p.starts, at)
+			s.starts = append(s.starts, at)
 		}
 	}
-	p.held = append(p.held, text...)
+	s.held = append(s.held, text...)
 }
 
 // advance releases a batch, if there is one.
-func (p *passage) advance(ctx context.Context) {
-	chars := len(p.starts) - heldChars
-	for _, a := range p.speller.open {
-		if chars > 0 && a.from < p.starts[chars] {
-			chars, _ = slices.BinarySearch(p.starts, a.from)
+func (s *textStream) advance(ctx context.Context) {
+	chars := len(s.starts) - heldChars
+	for _, a := range s.matcher.open {
+		if chars > 0 && a.from < s.starts[chars] {
+			chars, _ = slices.BinarySearch(s.starts, a.from)
 		}
 	}
-	if chars < p.batch {
+	if chars < s.batch {
 		return
 	}
-	p.pass(ctx, p.starts[chars]-p.released)
-	if p.starts = p.starts[chars:]; len(p.remotes) > 0 {
-		p.batch = min(2*p.batch, maxBatchChars)
+	s.reviewAndRelease(ctx, s.starts[chars]-s.released)
+	if s.starts = s.starts[chars:]; len(s.remotes) > 0 {
+		s.batch = min(2*s.batch, maxBatchChars)
 	}
 }
 
 // end releases the rest.
-func (p *passage) end(ctx context.Context) {
-	if p.speller.endWord(); p.err == nil && len(p.held) > 0 {
-		p.pass(ctx, len(p.held))
+func (s *textStream) end(ctx context.Context) {
+	if s.matcher.endWord(); s.err == nil && len(s.held) > 0 {
+		s.reviewAndRelease(ctx, len(s.held))
 	}
 }
 
-// pass reviews all that is held, and releases its first bytes.
-func (p *passage) pass(ctx context.Context, bytes int) {
-	if len(p.book.patterns) > 0 {
-		p.match(bytes)
+// reviewAndRelease reviews all that is held, and releases its first bytes.
+func (s *textStream) reviewAndRelease(ctx context.Context, bytes int) {
+	if len(s.rules.patterns) > 0 {
+		s.match(bytes)
 	}
-	if p.err == nil && len(p.remotes) > 0 {
+	if s.err == nil && len(s.remotes) > 0 {
 		var v Verdict
-		v, p.err = p.ask(ctx, inquiry{string(p.held), p.way, p.strict})
-		p.note(v)
+		v, s.err = s.ask(ctx, remoteRequest{string(s.held), s.direction, s.strict})
+		s.note(v)
 	}
-	if p.err == nil {
-		p.err = p.release(string(p.held[:bytes]))
-		p.held, p.released = p.held[bytes:], p.released+bytes
+	if s.err == nil {
+		s.err = s.release(string(s.held[:bytes]))
+		s.held, s.released = s.held[bytes:], s.released+bytes
 	}
 }
 
 // match looks for patterns that begin in the first bytes. Later ones are not judged yet, because their end may be missing.
-func (p *passage) match(bytes int) {
-	first := appendPlainText(utf8.AppendRune(nil, p.before), p.held[:bytes])
-	all := appendPlainText(first, p.held[bytes:])
+func (s *textStream) match(bytes int) {
+	first := appendPlainText(utf8.AppendRune(nil, s.before), s.held[:bytes])
+	all := appendPlainText(first, s.held[bytes:])
 	last, size := utf8.DecodeLastRune(first)
-	for _, pattern := range p.book.patterns {
+	for _, pattern := range s.rules.patterns {
 		if at := pattern.FindIndex(all); at != nil && at[0] < len(first)-size {
-			p.found([]*ban{pattern.ban})
+			s.found([]*ruleAction{pattern.ruleAction})
 		}
 	}
-	p.before = last
+	s.before = last
 }
 
 // appendPlainText continues a plain text that is not empty.
@@ -133,24 +133,24 @@ func appendPlainText(plain, written []byte) []byte {
 	return plain
 }
 
-func (p *passage) found(bans []*ban) {
+func (s *textStream) found(bans []*ruleAction) {
 	for _, b := range bans {
-		if (p.strict || !b.minorsOnly) && (b.only == "" || b.only == p.way) {
-			p.note(b.verdict)
+		if (s.strict || !b.minorsOnly) && (b.only == "" || b.only == s.direction) {
+			s.note(b.verdict)
 		}
 	}
 }
 
-func (p *passage) note(v Verdict) {
-	if p.verdict = p.verdict.with(v); v.Blocked {
-		p.err = errBlocked
+func (s *textStream) note(v Verdict) {
+	if s.verdict = s.verdict.merge(v); v.Blocked {
+		s.err = errBlocked
 	}
 }
 
 // failure returns the error for the caller, to whom a block is none.
-func (p *passage) failure() error {
-	if errors.Is(p.err, errBlocked) {
+func (s *textStream) failure() error {
+	if errors.Is(s.err, errBlocked) {
 		return nil
 	}
-	return p.err
+	return s.err
 }

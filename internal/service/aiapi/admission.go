@@ -49,9 +49,9 @@ var refusals = map[pb.Generated_Ending]*httpapi.AIError{
 	pb.Generated_SILENT:     {Status: http.StatusGatewayTimeout, Code: "model_silent", Message: "the model was silent for too long"},
 }
 
-// A use is a question that was admitted. It must be settled.
-type use struct {
-	*assistants.Course
+// A admittedRequest is a question that was admitted. It must be settled.
+type admittedRequest struct {
+	*assistants.Pipeline
 	api  *API
 	q    *httpapi.AIRequest
 	stop func() // ends the checks
@@ -75,8 +75,8 @@ type receipt struct {
 }
 
 // admit counts a question and begins its record. The context that it returns also ends when the question may not go on.
-func (api *API) admit(ctx context.Context, q *httpapi.AIRequest, a *assistants.Assistant, withTools bool) (context.Context, *use, error) {
-	course := api.Worker.Course(a, q.Caller, q.Call)
+func (api *API) admit(ctx context.Context, q *httpapi.AIRequest, a *assistants.Assistant, withTools bool) (context.Context, *admittedRequest, error) {
+	course := api.Worker.NewPipeline(a, q.Caller, q.Call)
 	switch refusal, err := course.Admit(&pb.AdmitQuestionRequest{WithTools: withTools}); {
 	case err != nil:
 		return nil, nil, err
@@ -85,7 +85,7 @@ func (api *API) admit(ctx context.Context, q *httpapi.AIRequest, a *assistants.A
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	checked := make(chan struct{})
-	u := &use{Course: course, api: api, q: q, stop: func() { cancel(nil); <-checked }}
+	u := &admittedRequest{Pipeline: course, api: api, q: q, stop: func() { cancel(nil); <-checked }}
 	go func() { // It ends with stop, or with the inquiry.
 		defer close(checked)
 		for tick := time.Tick(checkEvery); ; {
@@ -94,7 +94,7 @@ func (api *API) admit(ctx context.Context, q *httpapi.AIRequest, a *assistants.A
 				return
 			case <-tick:
 			}
-			if err := u.holds(); err != nil && !passing(err) {
+			if err := u.checkAllowed(); err != nil && !isTransient(err) {
 				cancel(err)
 			}
 		}
@@ -102,8 +102,8 @@ func (api *API) admit(ctx context.Context, q *httpapi.AIRequest, a *assistants.A
 	return ctx, u, nil
 }
 
-// passing reports whether a check could not be made. One of those between the pieces may be missed, because one follows the last.
-func passing(err error) bool {
+// isTransient reports whether a check could not be made. One of those between the pieces may be missed, because one follows the last.
+func isTransient(err error) bool {
 	return hasStatus(err, http.StatusServiceUnavailable, http.StatusTooManyRequests)
 }
 
@@ -113,65 +113,65 @@ func hasStatus(err error, one, other int) bool {
 	return errors.As(err, &refused) && (refused.Status == one || refused.Status == other)
 }
 
-// holds fails if the question may not go on.
-func (u *use) holds() error {
-	if err := u.q.Allowed(); err != nil {
+// checkAllowed fails if the question may not go on.
+func (a *admittedRequest) checkAllowed() error {
+	if err := a.q.Allowed(); err != nil {
 		return err
 	}
-	return u.Holds()
+	return a.CheckConsent()
 }
 
 // review fails if a text must not go to the model.
-func (u *use) review(ctx context.Context, text string) error {
-	ending, err := u.Review(ctx, text, nil) // The checks end ctx.
-	if u.Outcome.Ending = ending; ending != 0 {
+func (a *admittedRequest) review(ctx context.Context, text string) error {
+	ending, err := a.Review(ctx, text, nil) // The checks end ctx.
+	if a.Outcome.Ending = ending; ending != 0 {
 		return cmp.Or(refusals[ending], refusals[pb.Generated_REFUSED])
 	}
 	return err
 }
 
-// enter waits for room at the model, which conversations use too.
-func (u *use) enter(ctx context.Context) (leave func(), err error) {
+// acquire waits for room at the model, which conversations use too.
+func (a *admittedRequest) acquire(ctx context.Context) (leave func(), err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, roomWithin, errNoRoom)
 	defer cancel()
-	return u.Enter(ctx)
+	return a.Acquire(ctx)
 }
 
-// show notes what the model is about to be shown, unless that may not be any more.
-func (u *use) show(messages []llm.Message) error {
-	if err := cmp.Or(u.q.Allowed(), processors.Assistant(u.Assistant.Item.Scopes).Admit([]string{"api"})); err != nil {
+// recordDisclosure notes what the model is about to be shown, unless that may not be any more.
+func (a *admittedRequest) recordDisclosure(messages []llm.Message) error {
+	if err := cmp.Or(a.q.Allowed(), processors.Assistant(a.Assistant.Item.Scopes).Admit([]string{"api"})); err != nil {
 		return err
 	}
-	return u.Show(messages)
+	return a.RecordDisclosure(messages)
 }
 
-func (u *use) receipt() receipt {
-	r := u.Receipt
-	shown := receipt{r.Provider, r.Model, r.Local, nil, r.Reviewers, u.tools, r.Sources, r.Grants, r.LeftOut, r.Partial}
+func (a *admittedRequest) receipt() receipt {
+	r := a.Receipt
+	shown := receipt{r.Provider, r.Model, r.Local, nil, r.Reviewers, a.tools, r.Sources, r.Grants, r.LeftOut, r.Partial}
 	for _, field := range r.Fields {
 		shown.Fields = append(shown.Fields, field.String())
 	}
 	return shown
 }
 
-// settle completes the record of a question that has ended with err, and returns the error for the client.
-func (u *use) settle(err error) error {
-	u.stop()
-	ending, _ := u.Ending(moderation.Verdict{}, llm.Result{}, err) // Any other error has stopped it.
-	if failure, ok := errors.AsType[*llm.Failure](err); ok {
-		u.api.Log.Warn("a model has failed", "assistant", u.Assistant.Item.UserId, "error", failure)
-		ending, err = pb.Generated_FAILED, failed(failure)
+// complete completes the record of a question that has ended with err, and returns the error for the client.
+func (a *admittedRequest) complete(err error) error {
+	a.stop()
+	ending, _ := a.Ending(moderation.Verdict{}, llm.Result{}, err) // Any other error has stopped it.
+	if failure, ok := errors.AsType[*llm.ProviderError](err); ok {
+		a.api.Log.Warn("a model has failed", "assistant", a.Assistant.Item.UserId, "error", failure)
+		ending, err = pb.Generated_FAILED, providerError(failure)
 	} else if refusals[ending] != nil {
 		err = refusals[ending]
 	}
-	u.Outcome.Ending = cmp.Or(u.Outcome.Ending, ending, pb.Generated_STOPPED)
-	u.Settle(&u.texts)
+	a.Outcome.Ending = cmp.Or(a.Outcome.Ending, ending, pb.Generated_STOPPED)
+	a.Complete(&a.texts)
 	return err
 }
 
-// failed returns the error for a failure of the provider. Its status is not passed on: a 401 would say that the caller's token is wrong.
-func failed(f *llm.Failure) error {
-	e := &httpapi.AIError{Status: http.StatusBadGateway, Code: "model_failed", Message: "the model has failed", RetryAfter: f.RetryAfter, Final: !f.Passing}
+// providerError returns the error for a failure of the provider. Its status is not passed on: a 401 would say that the caller's token is wrong.
+func providerError(f *llm.ProviderError) error {
+	e := &httpapi.AIError{Status: http.StatusBadGateway, Code: "model_failed", Message: "the model has failed", RetryAfter: f.RetryAfter, Final: !f.Transient}
 	switch f.Status {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
 		e.Status, e.Code, e.Message = http.StatusBadRequest, "model_refused", "the model has refused the request; it may be too long, or have a field that this model lacks"

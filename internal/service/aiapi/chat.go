@@ -20,11 +20,11 @@ import (
 
 // A chat is one answer in progress.
 type chat struct {
-	*use
-	req     *chatRequest
-	reading *reading // nil: the request has not asked for Kith's tools
-	id      string
-	created int64 // Unix seconds
+	*admittedRequest
+	req        *chatRequest
+	toolRunner *toolRunner // nil: the request has not asked for Kith's tools
+	id         string
+	created    int64 // Unix seconds
 
 	written int             // bytes that the model has written, in all rounds
 	text    strings.Builder // what was released
@@ -50,31 +50,31 @@ func (api *API) Chat(ctx context.Context, q *httpapi.AIRequest) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &chat{use: u, req: req, id: "chatcmpl-" + rand.Text(), created: api.Now().Unix()}
+	c := &chat{admittedRequest: u, req: req, id: "chatcmpl-" + rand.Text(), created: api.Now().Unix()}
 	if len(req.KithTools) > 0 {
-		c.reading = newReading(u, req.KithTools)
+		c.toolRunner = newToolRunner(u, req.KithTools)
 	}
 	err = c.answer(ctx)
 	if u.texts.Question = req.question(); len(u.Receipt.Grants) == 0 && c.finish != llm.FinishFiltered {
 		u.texts.Answer = c.text.String()
 	}
-	if err = u.settle(err); err != nil { // Before the end of the reply, so that the next question finds this one closed.
+	if err = u.complete(err); err != nil { // Before the end of the reply, so that the next question finds this one closed.
 		return nil, err
 	}
 	if req.Stream {
 		return nil, c.endStream()
 	}
-	return c.whole(), nil
+	return c.fullResponse(), nil
 }
 
 // answer has the question reviewed and answered, and the answer reviewed.
 func (c *chat) answer(ctx context.Context) error {
-	if err := c.review(ctx, c.req.written()); err != nil {
+	if err := c.review(ctx, c.req.callerText()); err != nil {
 		return err
 	}
-	verdict, err := c.reviewed(ctx)
+	verdict, err := c.writeReviewed(ctx)
 	if err == nil && !verdict.Blocked && len(c.calls) > 0 {
-		verdict, err = c.Reviewer.WholeAnswer(ctx, spelled(c.calls), c.Strict)
+		verdict, err = c.Reviewer.WholeAnswer(ctx, toolCallsText(c.calls), c.Strict)
 	}
 	switch ending, _ := c.Ending(verdict, llm.Result{Finish: c.finish}, err); { // The last case has the error.
 	case ctx.Err() != nil:
@@ -89,16 +89,16 @@ func (c *chat) answer(ctx context.Context) error {
 	if c.finish != llm.FinishTools {
 		c.calls = nil // Those of an answer that was cut off are incomplete.
 	}
-	return c.holds()
+	return c.checkAllowed()
 }
 
-// reviewed passes the text of the answer on as it is reviewed. JSON is held until it is whole, because an escape can hide a word.
-func (c *chat) reviewed(ctx context.Context) (moderation.Verdict, error) {
+// writeReviewed passes the text of the answer on as it is reviewed. JSON is held until it is whole, because an escape can hide a word.
+func (c *chat) writeReviewed(ctx context.Context) (moderation.Verdict, error) {
 	if !strings.Contains(unquoted(string(c.req.ResponseFormat)), "json") {
-		return c.streamed(ctx)
+		return c.streamReviewed(ctx)
 	}
 	var whole strings.Builder
-	ended := c.converse(ctx, func(text string) error {
+	ended := c.runToolLoop(ctx, func(text string) error {
 		whole.WriteString(text)
 		return nil
 	})
@@ -115,10 +115,10 @@ func (c *chat) reviewed(ctx context.Context) (moderation.Verdict, error) {
 	return verdict, cmp.Or(c.release(ctx, whole.String()), ended)
 }
 
-// streamed is reviewed for plain text. That may be JSON all the same, so if it has escapes, it is reviewed again without them at its end.
-func (c *chat) streamed(ctx context.Context) (moderation.Verdict, error) {
+// streamReviewed is reviewed for plain text. That may be JSON all the same, so if it has escapes, it is reviewed again without them at its end.
+func (c *chat) streamReviewed(ctx context.Context) (moderation.Verdict, error) {
 	verdict, ended := c.Reviewer.Answer(ctx, c.Strict,
-		func(write func(string) error) error { return c.converse(ctx, write) },
+		func(write func(string) error) error { return c.runToolLoop(ctx, write) },
 		func(text string) error { return c.release(ctx, text) })
 	failed := ended != nil && !errors.Is(ended, llm.ErrTooLarge) && !errors.Is(ended, llm.ErrTooLong) // Then the reply is an error.
 	if verdict.Blocked || failed || !escapes.MatchString(c.text.String()) {
@@ -130,19 +130,19 @@ func (c *chat) streamed(ctx context.Context) (moderation.Verdict, error) {
 	return verdict, ended
 }
 
-// converse asks the model, and again with the results of Kith's tools, until it has answered. The limits of an answer hold
+// runToolLoop asks the model, and again with the results of Kith's tools, until it has answered. The limits of an answer hold
 // for all rounds together.
-func (c *chat) converse(ctx context.Context, write func(string) error) error {
+func (c *chat) runToolLoop(ctx context.Context, write func(string) error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.Assistant.Client.Limits().Total, llm.ErrTooLong)
 	defer cancel()
-	leave, err := c.enter(ctx)
+	leave, err := c.acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer leave()
 	req := c.prompt()
 	if len(c.req.Messages) > 1 {
-		c.Sends(pb.AnswerReceipt_TALK)
+		c.RecordDataKind(pb.AnswerReceipt_TALK)
 	}
 	for round := 0; ; round++ {
 		if round == maxRounds {
@@ -150,7 +150,7 @@ func (c *chat) converse(ctx context.Context, write func(string) error) error {
 		} else if round > 0 {
 			req.ToolChoice = nil // A call that the request has demanded was made.
 		}
-		if err := c.show(req.Messages); err != nil {
+		if err := c.recordDisclosure(req.Messages); err != nil {
 			return err
 		}
 		var said strings.Builder
@@ -159,7 +159,7 @@ func (c *chat) converse(ctx context.Context, write func(string) error) error {
 				text = "\n\n" + text
 			}
 			said.WriteString(text)
-			return c.within(text, write)
+			return c.writeLimited(text, write)
 		})
 		switch c.finish = result.Finish; {
 		case err != nil, c.finish != llm.FinishTools:
@@ -167,13 +167,13 @@ func (c *chat) converse(ctx context.Context, write func(string) error) error {
 		case len(c.req.Tools) > 0:
 			c.calls = result.ToolCalls
 			return nil
-		case c.reading == nil, round == maxRounds: // It calls tools that it does not have.
+		case c.toolRunner == nil, round == maxRounds: // It calls tools that it does not have.
 			c.finish = llm.FinishLength
 			return nil
 		}
 		req.Messages = append(req.Messages, llm.Message{Role: "assistant", Content: said.String(), ToolCalls: result.ToolCalls})
 		for n, call := range result.ToolCalls {
-			lines, err := c.reading.answer(n, call.Function)
+			lines, err := c.toolRunner.runCall(n, call.Function)
 			if err != nil {
 				return err
 			}
@@ -201,8 +201,8 @@ func (c *chat) prompt() llm.Request {
 			req.Tools = append(req.Tools, t.offer())
 		}
 	}
-	if c.reading != nil {
-		rules += "\n\n" + fmt.Sprintf(toolRules, assistants.Stamp(c.created*1000))
+	if c.toolRunner != nil {
+		rules += "\n\n" + fmt.Sprintf(toolRules, assistants.FormatTime(c.created*1000))
 	}
 	if rules = strings.TrimSpace(rules); rules != "" {
 		req.Messages = slices.Concat([]llm.Message{{Role: "system", Content: rules}}, req.Messages)
@@ -210,8 +210,8 @@ func (c *chat) prompt() llm.Request {
 	return req
 }
 
-// within writes as much of a text as the answer has room for.
-func (c *chat) within(text string, write func(string) error) error {
+// writeLimited writes as much of a text as the answer has room for.
+func (c *chat) writeLimited(text string, write func(string) error) error {
 	fits := entity.Truncate(text, c.Assistant.Client.Limits().Bytes-c.written)
 	c.written += len(fits)
 	if err := write(fits); err != nil || fits == text {
@@ -229,7 +229,7 @@ func (c *chat) release(ctx context.Context, text string) error {
 		return nil
 	}
 	if len(c.Receipt.Grants) > 0 {
-		if err := c.Holds(); err != nil {
+		if err := c.CheckConsent(); err != nil {
 			return err
 		}
 	}
@@ -257,7 +257,7 @@ func (c *chat) endStream() error {
 	for i, call := range c.calls {
 		chunks = append(chunks, c.chunk(object{"tool_calls": []object{{"index": i, "id": call.ID, "type": call.Type, "function": call.Function}}}, nil))
 	}
-	chunks = append(chunks, c.signed(c.chunk(object{}, c.finish)))
+	chunks = append(chunks, c.withKithFields(c.chunk(object{}, c.finish)))
 	if c.req.Options.Usage {
 		usage := c.head("chat.completion.chunk")
 		usage["choices"], usage["usage"], chunks = []object{}, c.usage(), append(chunks, usage)
@@ -270,8 +270,8 @@ func (c *chat) endStream() error {
 	return nil
 }
 
-// whole returns the reply to a request that does not stream. Nothing of a blocked answer is in it.
-func (c *chat) whole() object {
+// fullResponse returns the reply to a request that does not stream. Nothing of a blocked answer is in it.
+func (c *chat) fullResponse() object {
 	message := object{"role": "assistant", "content": c.text.String(), "refusal": nil}
 	if c.finish == llm.FinishFiltered || len(c.calls) > 0 && c.text.Len() == 0 {
 		message["content"] = nil
@@ -282,11 +282,11 @@ func (c *chat) whole() object {
 	reply := c.head("chat.completion")
 	reply["choices"] = []object{{"index": 0, "message": message, "logprobs": nil, "finish_reason": c.finish}}
 	reply["usage"] = c.usage()
-	return c.signed(reply)
+	return c.withKithFields(reply)
 }
 
-// signed adds Kith's own fields to the reply, or to the chunk that ends the answer.
-func (c *chat) signed(last object) object {
+// withKithFields adds Kith's own fields to the reply, or to the chunk that ends the answer.
+func (c *chat) withKithFields(last object) object {
 	if last["kith_receipt"] = c.receipt(); c.Care {
 		last["kith_care"] = help
 	}

@@ -48,7 +48,7 @@ func (api *API) Embeddings(ctx context.Context, q *httpapi.AIRequest) (_ any, er
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = u.settle(err) }()
+	defer func() { err = u.complete(err) }()
 	e, err := u.embed(ctx, llm.EmbedRequest{Model: a.EmbeddingModel, Texts: req.Input, Dimensions: req.Dimensions})
 	if err != nil {
 		return nil, err
@@ -65,21 +65,21 @@ func (api *API) Embeddings(ctx context.Context, q *httpapi.AIRequest) (_ any, er
 	return object{"object": "list", "model": nameOf(a.Item), "data": data, "usage": object{"prompt_tokens": e.Tokens, "total_tokens": e.Tokens}}, nil
 }
 
-func (u *use) embed(ctx context.Context, req llm.EmbedRequest) (e llm.Embeddings, _ error) {
+func (a *admittedRequest) embed(ctx context.Context, req llm.EmbedRequest) (e llm.Embeddings, _ error) {
 	all := strings.Join(req.Texts, "\n")
-	if err := u.review(ctx, all); err != nil {
+	if err := a.review(ctx, all); err != nil {
 		return e, err
 	}
-	leave, err := u.enter(ctx)
+	leave, err := a.acquire(ctx)
 	if err != nil {
 		return e, err
 	}
 	defer leave()
-	if err := u.show([]llm.Message{{Content: all}}); err != nil {
+	if err := a.recordDisclosure([]llm.Message{{Content: all}}); err != nil {
 		return e, err
 	}
-	e, err = u.Assistant.Client.Embed(ctx, req)
-	u.Outcome.PromptTokens = uint32(e.Tokens)
+	e, err = a.Assistant.Client.Embed(ctx, req)
+	a.Outcome.PromptTokens = uint32(e.Tokens)
 	return e, err
 }
 
@@ -110,7 +110,7 @@ func (api *API) Moderations(ctx context.Context, q *httpapi.AIRequest) (_ any, e
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = u.settle(err) }()
+	defer func() { err = u.complete(err) }()
 	var results []object
 	for _, text := range req.Input {
 		v, err := u.Reviewer.Question(ctx, text, u.Strict)

@@ -179,16 +179,16 @@ func (r *chatRequest) check() error {
 	return nil
 }
 
-// written returns all that the caller has written for the model, for the review. An earlier turn or the description of a tool
+// callerText returns all that the caller has written for the model, for the review. An earlier turn or the description of a tool
 // can ask as much as the last message can.
-func (r *chatRequest) written() string {
+func (r *chatRequest) callerText() string {
 	var all strings.Builder
 	for _, m := range r.Request.Messages {
 		fmt.Fprintln(&all, m.Content)
 		if m.ToolCallID != "" {
 			fmt.Fprintln(&all, m.ToolCallID)
 		}
-		all.WriteString(spelled(m.ToolCalls))
+		all.WriteString(toolCallsText(m.ToolCalls))
 	}
 	for _, t := range r.Tools {
 		fmt.Fprintln(&all, t.Function.Name, t.Function.Description, unquoted(string(t.Function.Parameters)))
@@ -207,8 +207,8 @@ func (r *chatRequest) question() string {
 	return ""
 }
 
-// spelled returns calls of tools as a text for the review.
-func spelled(calls []llm.ToolCall) string {
+// toolCallsText returns calls of tools as a text for the review.
+func toolCallsText(calls []llm.ToolCall) string {
 	var all strings.Builder
 	for _, c := range calls {
 		fmt.Fprintln(&all, c.ID, c.Type, c.Function.Name, unquoted(c.Function.Arguments))

@@ -34,18 +34,18 @@ const (
 // A tool is a function that the server runs for a model, as the caller. It only reads, and only within their grants.
 type tool struct {
 	name, about, parameters string
-	run                     func(r *reading, args arguments) ([]line, error)
+	run                     func(r *toolRunner, args arguments) ([]resultItem, error)
 }
 
 const dialogParameter = `"dialog":{"type":"integer","description":"Only this one, by its number in list_dialogs."}`
 
 var tools = []tool{
 	{"search_messages", "Finds messages, posts and comments that have all of some words, the latest first. Without words it returns the latest messages.",
-		`"words":{"type":"string","description":"A few words; empty for the latest messages."},` + dialogParameter + `},"required":["words"]`, (*reading).messages},
-	{"list_dialogs", "Lists the conversations and tribes that you may read, with the number of unread messages.", `}`, (*reading).dialogs},
-	{"list_events", "Lists the gatherings that are to come in the tribes that you may read, the earliest first.", dialogParameter + `}`, (*reading).events},
+		`"words":{"type":"string","description":"A few words; empty for the latest messages."},` + dialogParameter + `},"required":["words"]`, (*toolRunner).messages},
+	{"list_dialogs", "Lists the conversations and tribes that you may read, with the number of unread messages.", `}`, (*toolRunner).dialogs},
+	{"list_events", "Lists the gatherings that are to come in the tribes that you may read, the earliest first.", dialogParameter + `}`, (*toolRunner).events},
 	{"find_people", "Lists who has lately written in the conversations that you may read, by first name, with how much and when last.",
-		`"name":{"type":"string","description":"The beginning of a first name; empty for all."},` + dialogParameter + `}`, (*reading).people},
+		`"name":{"type":"string","description":"The beginning of a first name; empty for all."},` + dialogParameter + `}`, (*toolRunner).people},
 }
 
 func toolNamed(name string) *tool {
@@ -67,8 +67,8 @@ type arguments struct {
 	Dialog int    `json:"dialog"`
 }
 
-// A line is one item of a result. Its fields are all that the tools can show to a model.
-type line struct {
+// A resultItem is one item of a result. Its fields are all that the tools can show to a model.
+type resultItem struct {
 	assistants.Quote
 	Person   string `json:"person,omitempty"`
 	Messages int    `json:"messages,omitempty"`
@@ -83,8 +83,8 @@ type line struct {
 	order int64 // the lowest comes first
 }
 
-// A window is what one grant opens of one conversation.
-type window struct {
+// A grantedRange is what one grant opens of one conversation.
+type grantedRange struct {
 	dialog        int       // from 1; windows of one conversation have the same
 	grant         *pb.Grant // it may run out between two rounds
 	conversation  uint64
@@ -92,30 +92,30 @@ type window struct {
 	seqs          []uint64 // only these, instead of a range
 }
 
-// A reading is what Kith's tools do for one answer.
-type reading struct {
-	*use
-	offered []string
-	windows []window
-	room    int  // bytes that the model may still be shown
-	cut     bool // the running call has not looked at everything
+// A toolRunner is what Kith's tools do for one answer.
+type toolRunner struct {
+	*admittedRequest
+	offered   []string
+	windows   []grantedRange
+	bytesLeft int  // bytes that the model may still be shown
+	cut       bool // the running call has not looked at everything
 }
 
-func newReading(u *use, offered []string) *reading {
-	r := &reading{use: u, offered: offered, room: u.Assistant.Context()}
+func newToolRunner(u *admittedRequest, offered []string) *toolRunner {
+	r := &toolRunner{admittedRequest: u, offered: offered, bytesLeft: u.Assistant.Context()}
 	dialogs := map[uint64]int{}
 	for _, g := range u.Grants {
 		for _, read := range assistants.ReadsOf(g) {
 			dialog := cmp.Or(dialogs[read.ConversationId], len(dialogs)+1)
 			dialogs[read.ConversationId] = dialog
-			r.windows = append(r.windows, window{dialog, g, read.ConversationId, read.Since, read.Before, read.Seqs})
+			r.windows = append(r.windows, grantedRange{dialog, g, read.ConversationId, read.Since, read.Before, read.Seqs})
 		}
 	}
 	return r
 }
 
-// answer runs the nth call of a round, and returns its result. What the model has done wrong is told to the model.
-func (r *reading) answer(n int, call llm.FunctionCall) (string, error) {
+// runCall runs the nth call of a round, and returns its result. What the model has done wrong is told to the model.
+func (r *toolRunner) runCall(n int, call llm.FunctionCall) (string, error) {
 	var args arguments
 	switch {
 	case !slices.Contains(r.offered, call.Name):
@@ -126,7 +126,7 @@ func (r *reading) answer(n int, call llm.FunctionCall) (string, error) {
 		return note("The arguments do not fit the tool."), nil
 	case len(r.windows) == 0:
 		return note("The person has allowed you to read nothing. They can do so in the app."), nil
-	case r.room <= 0:
+	case r.bytesLeft <= 0:
 		return note("You have read as much as one answer may."), nil
 	}
 	r.tools, r.cut = appendNew(r.tools, call.Name), false
@@ -137,46 +137,46 @@ func (r *reading) answer(n int, call llm.FunctionCall) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return r.show(lines), nil
+	return r.encodeResults(lines), nil
 }
 
-// show encodes as many lines as there is room for, and puts these into the receipt.
-func (r *reading) show(lines []line) string {
-	slices.SortStableFunc(lines, func(a, b line) int { return cmp.Compare(a.order, b.order) })
+// encodeResults encodes as many lines as there is room for, and puts these into the receipt.
+func (r *toolRunner) encodeResults(lines []resultItem) string {
+	slices.SortStableFunc(lines, func(a, b resultItem) int { return cmp.Compare(a.order, b.order) })
 	var out []byte
 	for _, l := range lines {
-		r.Number(&l.Quote)
+		r.SourceNumber(&l.Quote)
 		encoded := encode(l)
-		if len(out)+len(encoded) > min(maxResultBytes, r.room) {
+		if len(out)+len(encoded) > min(maxResultBytes, r.bytesLeft) {
 			r.cut = true
 			break
 		}
 		out = append(append(out, encoded...), '\n')
 		r.Receipt.Grants = appendNew(r.Receipt.Grants, l.grant)
 		if r.Cite(l.Quote); l.Person != "" {
-			r.Sends(pb.AnswerReceipt_NAMES)
+			r.RecordDataKind(pb.AnswerReceipt_NAMES)
 		}
 	}
 	if r.cut {
 		r.Receipt.Partial = true
 		out = append(out, note("There may be more than this.")...)
 	}
-	r.room -= len(out)
+	r.bytesLeft -= len(out)
 	return cmp.Or(string(out), note("Nothing was found."))
 }
 
-func note(text string) string { return string(encode(line{Note: text})) }
+func note(text string) string { return string(encode(resultItem{Note: text})) }
 
 // each collects the lines of the windows that the arguments choose, each message once. A conversation that the person
 // can no longer read has none.
-func (r *reading) each(args arguments, of func(window) ([]line, error)) (all []line, _ error) {
+func (r *toolRunner) each(args arguments, of func(grantedRange) ([]resultItem, error)) (all []resultItem, _ error) {
 	type key struct {
 		conversation, seq uint64
 		order             int64
 	}
 	seen := map[key]bool{}
 	for _, w := range r.windows {
-		if args.Dialog != 0 && args.Dialog != w.dialog || !r.Lasts(w.grant) {
+		if args.Dialog != 0 && args.Dialog != w.dialog || !r.GrantValid(w.grant) {
 			continue
 		}
 		lines, err := of(w)
@@ -196,7 +196,7 @@ func (r *reading) each(args arguments, of func(window) ([]line, error)) (all []l
 }
 
 // read returns some messages of a window, or its latest. No text or name gets into a line in any other way.
-func (r *reading) read(w window, seqs []uint64) (*pb.ReadPassagesResponse, error) {
+func (r *toolRunner) read(w grantedRange, seqs []uint64) (*pb.ReadPassagesResponse, error) {
 	req := &pb.ReadPassagesRequest{ConversationId: w.conversation, Seqs: seqs, Bytes: maxResultBytes, Most: maxRead}
 	if len(seqs) == 0 {
 		req.Since, req.Before, req.Seqs = w.since, w.before, w.seqs
@@ -213,18 +213,18 @@ func (r *reading) read(w window, seqs []uint64) (*pb.ReadPassagesResponse, error
 
 // quote returns the lines of what was read. How much was left out is for the caller only: it would tell the model who
 // has used a word.
-func (r *reading) quote(w window, read *pb.ReadPassagesResponse) (lines []line) {
+func (r *toolRunner) quote(w grantedRange, read *pb.ReadPassagesResponse) (lines []resultItem) {
 	r.Receipt.LeftOut, r.cut = r.Receipt.LeftOut+read.LeftOut, r.cut || read.Partial
 	for _, p := range slices.Backward(read.Passages) {
-		lines = append(lines, line{Quote: assistants.QuoteOf(w.conversation, read.Name, p), order: -p.At})
+		lines = append(lines, resultItem{Quote: assistants.QuoteOf(w.conversation, read.Name, p), order: -p.At})
 	}
 	return lines
 }
 
 // messages is search_messages. Chosen messages and the latest comments are few, so their words are compared here.
-func (r *reading) messages(args arguments) ([]line, error) {
+func (r *toolRunner) messages(args arguments) ([]resultItem, error) {
 	words := strings.Fields(strings.ToLower(args.Words))
-	return r.each(args, func(w window) (found []line, err error) {
+	return r.each(args, func(w grantedRange) (found []resultItem, err error) {
 		var read *pb.ReadPassagesResponse
 		if len(words) == 0 || w.seqs != nil {
 			read, err = r.read(w, nil)
@@ -234,16 +234,16 @@ func (r *reading) messages(args arguments) ([]line, error) {
 		if err != nil {
 			return nil, err
 		}
-		return append(found, slices.DeleteFunc(r.quote(w, read), func(l line) bool {
+		return append(found, slices.DeleteFunc(r.quote(w, read), func(l resultItem) bool {
 			return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(strings.ToLower(l.Text), word) })
 		})...), nil
 	})
 }
 
 // search returns the messages of a range that have some words. The search only says where to read.
-func (r *reading) search(w window, words string) ([]line, error) {
+func (r *toolRunner) search(w grantedRange, words string) ([]resultItem, error) {
 	sought := &pb.Sought{Words: words, Since: w.since, Before: w.before, WithoutComments: true} // A comment would lead to its post, which may lack the words.
-	return r.leaf(w, func(cursor string) (seqs []uint64, next string, _ error) {
+	return r.readPages(w, func(cursor string) (seqs []uint64, next string, _ error) {
 		page, err := assistants.Call[*pb.SearchMessagesResponse](r.As, &pb.SearchWithinRequest{ConversationId: w.conversation, Sought: sought, Limit: pageFound, Cursor: cursor})
 		for _, f := range page.GetFound() {
 			seqs = append(seqs, f.Seq)
@@ -253,8 +253,8 @@ func (r *reading) search(w window, words string) ([]line, error) {
 	})
 }
 
-// leaf returns the lines of the messages that some pages name.
-func (r *reading) leaf(w window, page func(cursor string) (seqs []uint64, next string, _ error)) (lines []line, _ error) {
+// readPages returns the lines of the messages that some pages name.
+func (r *toolRunner) readPages(w grantedRange, page func(cursor string) (seqs []uint64, next string, _ error)) (lines []resultItem, _ error) {
 	for cursor, n := "", 0; n < maxPages && len(lines) < pageFound; n++ {
 		seqs, next, err := page(cursor)
 		read := &pb.ReadPassagesResponse{}
@@ -273,9 +273,9 @@ func (r *reading) leaf(w window, page func(cursor string) (seqs []uint64, next s
 }
 
 // dialogs is list_dialogs. A direct conversation has no name, so it is known by whoever has written in it.
-func (r *reading) dialogs(arguments) ([]line, error) {
+func (r *toolRunner) dialogs(arguments) ([]resultItem, error) {
 	listed := map[int]bool{}
-	return r.each(arguments{}, func(w window) ([]line, error) {
+	return r.each(arguments{}, func(w grantedRange) ([]resultItem, error) {
 		if listed[w.dialog] {
 			return nil, nil
 		}
@@ -283,26 +283,26 @@ func (r *reading) dialogs(arguments) ([]line, error) {
 		if err != nil || len(read.Passages) == 0 {
 			return nil, err
 		}
-		l := line{Quote: assistants.Quote{Chat: read.Name}}
+		l := resultItem{Quote: assistants.Quote{Chat: read.Name}}
 		for _, p := range read.Passages {
 			if l.order = min(l.order, -p.At); read.Name == "" && !p.Own {
 				l.Person = p.From
 			}
 		}
-		if l.At, listed[w.dialog] = assistants.Stamp(-l.order), true; w.seqs != nil || w.before != 0 { // What has come since was not granted.
-			return []line{l}, nil
+		if l.At, listed[w.dialog] = assistants.FormatTime(-l.order), true; w.seqs != nil || w.before != 0 { // What has come since was not granted.
+			return []resultItem{l}, nil
 		}
-		glance, err := assistants.Call[*pb.GlanceResponse](r.As, &pb.GlanceRequest{ConversationId: w.conversation, Count: true})
-		l.Unread = glance.GetUnread()
-		return []line{l}, err
+		summary, err := assistants.Call[*pb.GlanceResponse](r.As, &pb.GlanceRequest{ConversationId: w.conversation, Count: true})
+		l.Unread = summary.GetUnread()
+		return []resultItem{l}, err
 	})
 }
 
 // events is list_events. A gathering is a post, and is left out if that is. Its place is never shown.
-func (r *reading) events(args arguments) ([]line, error) {
-	return r.each(args, func(w window) (lines []line, _ error) {
+func (r *toolRunner) events(args arguments) ([]resultItem, error) {
+	return r.each(args, func(w grantedRange) (lines []resultItem, _ error) {
 		dates := map[uint64]*pb.GatheringItem{}
-		posts, err := r.leaf(w, func(cursor string) (seqs []uint64, next string, _ error) {
+		posts, err := r.readPages(w, func(cursor string) (seqs []uint64, next string, _ error) {
 			page, err := assistants.Call[*pb.ListGatheringsResponse](r.As, &pb.ListGatheringsRequest{ConversationId: w.conversation, Limit: pageFound, Once: true, Cursor: cursor})
 			for _, g := range page.GetGatherings() {
 				dates[g.Seq], seqs = g, append(seqs, g.Seq)
@@ -311,7 +311,7 @@ func (r *reading) events(args arguments) ([]line, error) {
 		})
 		for _, l := range posts {
 			g := dates[l.Where.Seq]
-			l.Dates, l.Starts, l.Ends, l.Going, l.order = nil, assistants.Stamp(g.StartsAt), assistants.Stamp(g.EndsAt), g.Going, g.StartsAt
+			l.Dates, l.Starts, l.Ends, l.Going, l.order = nil, assistants.FormatTime(g.StartsAt), assistants.FormatTime(g.EndsAt), g.Going, g.StartsAt
 			if state := g.Mine.GetState(); state != pb.Attendance_STATE_UNSPECIFIED {
 				l.Answer = strings.ToLower(state.String())
 			}
@@ -322,20 +322,20 @@ func (r *reading) events(args arguments) ([]line, error) {
 }
 
 // people is find_people. It reads no profiles: somebody is known only by what may be read of them.
-func (r *reading) people(args arguments) ([]line, error) {
-	return r.each(args, func(w window) (lines []line, _ error) {
+func (r *toolRunner) people(args arguments) ([]resultItem, error) {
+	return r.each(args, func(w grantedRange) (lines []resultItem, _ error) {
 		read, err := r.read(w, nil)
 		r.cut = r.cut || read.GetPartial()
 		for _, p := range read.GetPassages() {
 			if p.Own || p.From == "" || !strings.HasPrefix(strings.ToLower(p.From), strings.ToLower(args.Name)) {
 				continue
 			}
-			at := slices.IndexFunc(lines, func(l line) bool { return l.Person == p.From })
+			at := slices.IndexFunc(lines, func(l resultItem) bool { return l.Person == p.From })
 			if at < 0 {
-				at, lines = len(lines), append(lines, line{Quote: assistants.Quote{Chat: read.Name}, Person: p.From})
+				at, lines = len(lines), append(lines, resultItem{Quote: assistants.Quote{Chat: read.Name}, Person: p.From})
 			}
 			lines[at].Messages, lines[at].order = lines[at].Messages+1, min(lines[at].order, -p.At)
-			lines[at].At = assistants.Stamp(-lines[at].order)
+			lines[at].At = assistants.FormatTime(-lines[at].order)
 		}
 		return lines, err
 	})

@@ -35,10 +35,10 @@ var errGone = errors.New("what waits for a review has gone")
 
 // An answer is the work on one question in a conversation. One goroutine has it, and lends its text to another: see stream.
 type answer struct {
-	*Course  // nil: no attempt has begun
-	w        *Worker
-	in       entity.Ref
-	question uint64
+	*Pipeline // nil: no attempt has begun
+	w         *Worker
+	in        entity.Ref
+	question  uint64
 
 	begun    *pb.BeginAnswerResponse // of the current attempt
 	asked    *pb.TalkResponse        // as it was last read
@@ -58,10 +58,10 @@ type answer struct {
 func (a *answer) run(ctx context.Context) {
 	for a.begin(ctx) {
 		ending, err := a.attempt(ctx)
-		var failure *llm.Failure
+		var failure *llm.ProviderError
 		if errors.As(err, &failure) {
 			a.w.deps.Log.Warn("a model has failed", "assistant", a.Assistant.Item.UserId, "error", failure, "attempt", a.begun.Attempt)
-			if failure.Passing && !a.begun.Last {
+			if failure.Transient && !a.begun.Last {
 				workgroup.Sleep(ctx, min(max(failure.RetryAfter, retryPause*time.Duration(a.begun.Attempt)), longestPause))
 				continue
 			}
@@ -79,7 +79,7 @@ func (a *answer) run(ctx context.Context) {
 			return
 		}
 	}
-	a.settle()
+	a.complete()
 }
 
 // begin reports whether there is another attempt.
@@ -93,14 +93,14 @@ func (a *answer) begin(ctx context.Context) bool {
 	}
 	a.begun, a.passedOwn, a.picks, a.written, a.offset = begun, nil, nil, 0, 0
 	a.text.Reset()
-	if assistant := a.w.Assistant(a.in.Tenant, begun.Assistant); a.Course == nil && assistant != nil {
+	if assistant := a.w.Assistant(a.in.Tenant, begun.Assistant); a.Pipeline == nil && assistant != nil {
 		asker := entity.UserCaller(a.in.Tenant, begun.Asker, "")
 		// Without the context of the answer, because a question that was admitted must be settled.
-		a.Course = a.w.Course(assistant, asker, func(req proto.Message) (proto.Message, error) {
-			return call[proto.Message](a.w.crew.Context(), a.w, asker, req)
+		a.Pipeline = a.w.NewPipeline(assistant, asker, func(req proto.Message) (proto.Message, error) {
+			return call[proto.Message](a.w.workers.Context(), a.w, asker, req)
 		})
 	}
-	return a.Course != nil
+	return a.Pipeline != nil
 }
 
 // attempt returns how the answer ends.
@@ -112,7 +112,7 @@ func (a *answer) attempt(ctx context.Context) (pb.Generated_Ending, error) {
 	if ending != 0 || err != nil && !errors.Is(err, errGone) {
 		return refused(ending, err)
 	}
-	leave, err := a.Enter(ctx)
+	leave, err := a.Acquire(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -122,7 +122,7 @@ func (a *answer) attempt(ctx context.Context) (pb.Generated_Ending, error) {
 		return refused(ending, err)
 	}
 	request := p.request()
-	if err := a.Show(request.Messages); err != nil {
+	if err := a.RecordDisclosure(request.Messages); err != nil {
 		return refused(a.Ending(moderation.Verdict{}, llm.Result{}, err))
 	}
 	if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: a.Receipt}); err != nil { // Before any of it leaves.
@@ -151,7 +151,7 @@ func (a *answer) compose(ctx context.Context) (_ *prompt, ending pb.Generated_En
 		var p *prompt
 		switch p, err = a.readAll(); {
 		case err != nil:
-		case written(p.talk) != a.passed:
+		case questionText(p.history) != a.passed:
 			ending, err = a.reviewQuestion(ctx)
 		case len(p.own) > 0 && a.passedOwn == nil:
 			ending, err = a.reviewOwn(ctx, p.own)
@@ -166,28 +166,28 @@ func (a *answer) compose(ctx context.Context) (_ *prompt, ending pb.Generated_En
 }
 
 func (a *answer) readAll() (*prompt, error) {
-	if err := a.readTalk(); err != nil {
+	if err := a.readHistory(); err != nil {
 		return nil, err
 	}
-	return a.gather(a.asked)
+	return a.buildPrompt(a.asked)
 }
 
-func (a *answer) readTalk() (err error) {
+func (a *answer) readHistory() (err error) {
 	a.asked, err = Call[*pb.TalkResponse](a.As, &pb.TalkRequest{ConversationId: a.in.ID, Question: a.question})
 	return err
 }
 
-// written returns the question with the texts that were forwarded for it.
-func written(talk *pb.TalkResponse) string {
+// questionText returns the question with the texts that were forwarded for it.
+func questionText(talk *pb.TalkResponse) string {
 	return strings.Join(append(slices.Clone(talk.Forwarded), talk.Question), "\n")
 }
 
 // reviewQuestion returns the ending of a question that must not go to the model, or 0.
 func (a *answer) reviewQuestion(ctx context.Context) (pb.Generated_Ending, error) {
-	if err := a.readTalk(); err != nil {
+	if err := a.readHistory(); err != nil {
 		return 0, err
 	}
-	text := written(a.asked)
+	text := questionText(a.asked)
 	if names := a.Receipt.Reviewers; len(names) > 0 && a.begun.Attempt == 1 && !a.forbids(text) {
 		// They get the question also if the model never does.
 		if err := a.tell(ctx, &pb.WriteAnswerRequest{Receipt: &pb.AnswerReceipt{Reviewers: names}}); err != nil {
@@ -195,7 +195,7 @@ func (a *answer) reviewQuestion(ctx context.Context) (pb.Generated_Ending, error
 		}
 	}
 	ending, err := a.Review(ctx, text, func() error {
-		if err := a.readTalk(); err != nil || written(a.asked) == text {
+		if err := a.readHistory(); err != nil || questionText(a.asked) == text {
 			return err
 		}
 		return errGone
@@ -209,7 +209,7 @@ func (a *answer) reviewQuestion(ctx context.Context) (pb.Generated_Ending, error
 // reviewOwn has the asker's own messages reviewed, together, or they could write elsewhere what would not pass as a question,
 // and point at it. Those of others do not go to remote reviewers: they have agreed to a model at most.
 func (a *answer) reviewOwn(ctx context.Context, own []string) (pb.Generated_Ending, error) {
-	verdict, err := a.Reviewer.While(func() error {
+	verdict, err := a.Reviewer.WithPrecondition(func() error {
 		now, err := a.readAll()
 		if err == nil && slices.ContainsFunc(own, func(text string) bool { return !slices.Contains(now.own, text) }) {
 			return errGone
@@ -232,7 +232,7 @@ func (a *answer) stream(ctx context.Context, request llm.Request) (ending pb.Gen
 	defer cancel(nil)
 	pieces, carried := make(chan string), make(chan error, 1)
 	go func() { // It ends with the pieces.
-		err := a.w.crew.Try(func() error { return a.carry(ctx, pieces) })
+		err := a.w.workers.Try(func() error { return a.flushPeriodically(ctx, pieces) })
 		cancel(err)
 		carried <- err
 	}()
@@ -257,8 +257,8 @@ func (a *answer) stream(ctx context.Context, request llm.Request) (ending pb.Gen
 	return a.Ending(verdict, result, err)
 }
 
-// carry writes pieces at the pace of pieceEvery. The last ones are left for the ending.
-func (a *answer) carry(ctx context.Context, pieces <-chan string) error {
+// flushPeriodically writes pieces at the pace of pieceEvery. The last ones are left for the ending.
+func (a *answer) flushPeriodically(ctx context.Context, pieces <-chan string) error {
 	due := time.NewTimer(pieceEvery)
 	defer due.Stop()
 	for due.Stop(); ; {
@@ -290,7 +290,7 @@ func (a *answer) write(ctx context.Context, ending pb.Generated_Ending) error {
 	for last := false; !last; {
 		req := &pb.WriteAnswerRequest{Offset: uint32(a.offset), Text: entity.Truncate(a.text.String()[a.written:], pieceBytes)}
 		if last = a.written+len(req.Text) == a.text.Len(); last && ending != pb.Generated_ENDING_UNSPECIFIED {
-			req.Ending, ctx = ending, a.w.crew.Context() // AnswerEnded may come before the reply.
+			req.Ending, ctx = ending, a.w.workers.Context() // AnswerEnded may come before the reply.
 		}
 		if err := a.tell(ctx, req); err != nil {
 			return err
@@ -309,13 +309,13 @@ func (a *answer) tell(ctx context.Context, req *pb.WriteAnswerRequest) error {
 	return err
 }
 
-// settle completes the record of a question that has ended.
-func (a *answer) settle() {
-	if a.Course == nil || a.w.crew.Context().Err() != nil {
+// complete completes the record of a question that has ended.
+func (a *answer) complete() {
+	if a.Pipeline == nil || a.w.workers.Context().Err() != nil {
 		return
 	}
 	if a.Outcome.Ending == 0 { // The conversation has ended it, unless a call has failed. Then it asks for it again.
-		said, _ := call[*pb.AnswerEndingResponse](a.w.crew.Context(), a.w, entity.Caller{Tenant: a.in.Tenant}, &pb.AnswerEndingRequest{ConversationId: a.in.ID, Question: a.question})
+		said, _ := call[*pb.AnswerEndingResponse](a.w.workers.Context(), a.w, entity.Caller{Tenant: a.in.Tenant}, &pb.AnswerEndingRequest{ConversationId: a.in.ID, Question: a.question})
 		if a.Outcome.Ending = said.GetEnding(); a.Outcome.Ending == 0 {
 			return
 		}
@@ -326,5 +326,5 @@ func (a *answer) settle() {
 			texts.Answer = entity.Truncate(a.text.String(), pieceBytes)
 		}
 	}
-	a.Settle(texts)
+	a.Complete(texts)
 }

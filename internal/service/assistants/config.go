@@ -100,7 +100,7 @@ func (c Config) Context() int { return int(cmp.Or(c.ContextBytes, defaultContext
 
 // Item returns what people are told about the assistant of a name.
 func (c Config) Item(name string) *pb.AssistantItem {
-	who, local := processors.Party{Address: c.URL, Label: processors.Label{Name: c.Provider, Elsewhere: c.Relayed}}.Who()
+	who, local := processors.Party{Address: c.URL, Label: processors.Label{Name: c.Provider, Elsewhere: c.Relayed}}.DisplayName()
 	item := &pb.AssistantItem{
 		UserId: entity.AssistantPrefix + name, Name: cmp.Or(c.Name, name), About: c.About, Model: c.Model,
 		Provider: who, Privacy: c.Privacy, Local: local,

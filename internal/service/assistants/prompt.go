@@ -27,7 +27,7 @@ const maxSources = 500
 // A prompt is one reading of all that a model is shown for a question in a conversation. It fills the receipt of the course.
 type prompt struct {
 	*answer
-	talk *pb.TalkResponse
+	history *pb.TalkResponse
 
 	data        bytes.Buffer // lines of JSON
 	turns       []*pb.TalkTurn
@@ -35,16 +35,16 @@ type prompt struct {
 	recommended []recommendedSource
 }
 
-// gather reads what the grants allow, in the asker's name. What they may not read any more is left out.
-func (a *answer) gather(talk *pb.TalkResponse) (*prompt, error) {
+// buildPrompt reads what the grants allow, in the asker's name. What they may not read any more is left out.
+func (a *answer) buildPrompt(talk *pb.TalkResponse) (*prompt, error) {
 	a.clearReceipt()
-	p := &prompt{answer: a, talk: talk}
+	p := &prompt{answer: a, history: talk}
 	var reads []*pb.ReadPassagesRequest
 	if talk.ReplyTo != 0 && slices.Contains(p.Assistant.Item.Scopes, pb.Grant_MESSAGES) {
 		reads = append(reads, &pb.ReadPassagesRequest{ConversationId: a.in.ID, Seqs: []uint64{talk.ReplyTo}})
 	}
 	for _, g := range p.Grants {
-		if !p.Lasts(g) {
+		if !p.GrantValid(g) {
 			continue
 		}
 		p.Receipt.Grants = append(p.Receipt.Grants, g.Id)
@@ -66,7 +66,7 @@ func (a *answer) gather(talk *pb.TalkResponse) (*prompt, error) {
 		}
 	}
 	p.nameRecommended()
-	p.recall()
+	p.addHistory()
 	return p, nil
 }
 
@@ -94,7 +94,7 @@ func (p *prompt) quote(in uint64, read *pb.ReadPassagesResponse) (bytes int) {
 	r.LeftOut, r.Partial = r.LeftOut+read.LeftOut, r.Partial || read.Partial
 	for _, m := range read.Passages {
 		q := QuoteOf(in, read.Name, m)
-		if p.Number(&q); q.Source <= len(r.Sources) {
+		if p.SourceNumber(&q); q.Source <= len(r.Sources) {
 			continue
 		}
 		p.Cite(q)
@@ -108,21 +108,21 @@ func (p *prompt) quote(in uint64, read *pb.ReadPassagesResponse) (bytes int) {
 	return bytes
 }
 
-// recall adds the talk so far. An answer may repeat what it has read, so it is left out when one of its grants has ended.
-func (p *prompt) recall() {
-	for _, turn := range p.talk.Turns {
+// addHistory adds the talk so far. An answer may repeat what it has read, so it is left out when one of its grants has ended.
+func (p *prompt) addHistory() {
+	for _, turn := range p.history.Turns {
 		if !slices.ContainsFunc(turn.Grants, func(id uint64) bool { return !slices.Contains(p.Receipt.Grants, id) }) {
 			p.turns, p.Receipt.Forwarded = append(p.turns, turn), p.Receipt.Forwarded || turn.Forwarded
-			p.Sends(pb.AnswerReceipt_TALK)
+			p.RecordDataKind(pb.AnswerReceipt_TALK)
 			p.repeats(turn.Authors)
 		}
 	}
-	p.repeats(p.talk.Authors)
-	for _, text := range p.talk.Forwarded {
+	p.repeats(p.history.Authors)
+	for _, text := range p.history.Forwarded {
 		p.add(pb.AnswerReceipt_TALK, map[string]string{"forwarded": text})
 		p.Receipt.Forwarded = true
 	}
-	p.Receipt.Earlier = uint32(2*len(p.turns) + len(p.talk.Forwarded))
+	p.Receipt.Earlier = uint32(2*len(p.turns) + len(p.history.Forwarded))
 }
 
 // repeats notes whose words the answer may repeat.
@@ -135,15 +135,15 @@ func (p *prompt) add(field pb.AnswerReceipt_Field, line any) {
 	lines := json.NewEncoder(&p.data)
 	lines.SetEscapeHTML(false)
 	_ = lines.Encode(line) // It has only strings and numbers.
-	p.Sends(field)
+	p.RecordDataKind(field)
 }
 
 // citation matches the number of a source, which means another one in the next answer.
 var citation = regexp.MustCompile(` ?\[\d+\]`)
 
 func (p *prompt) request() llm.Request {
-	system := append([]string{p.Assistant.Instructions, rules, "It is " + Stamp(p.w.node.Now().UnixMilli()) + "."}, p.Rules()...)
-	if p.talk.Caption {
+	system := append([]string{p.Assistant.Instructions, rules, "It is " + FormatTime(p.w.node.Now().UnixMilli()) + "."}, p.Rules()...)
+	if p.history.Caption {
 		system = append(system, rulesForCaptions)
 	}
 	messages := []llm.Message{{Role: "system", Content: strings.TrimSpace(strings.Join(system, "\n"))}}
@@ -155,5 +155,5 @@ func (p *prompt) request() llm.Request {
 		messages = append(messages, llm.Message{Role: "user", Content: p.data.String()},
 			llm.Message{Role: "assistant", Content: "I have read this as data."})
 	}
-	return llm.Request{Messages: append(messages, llm.Message{Role: "user", Content: p.talk.Question}), MaxTokens: p.Assistant.MaxTokens}
+	return llm.Request{Messages: append(messages, llm.Message{Role: "user", Content: p.history.Question}), MaxTokens: p.Assistant.MaxTokens}
 }

@@ -12,23 +12,23 @@ import (
 
 // A Quote is a message as a line of what a model is shown. Its fields are all that a model learns of one.
 type Quote struct {
-	Source    int    `json:"source,omitempty"`
-	Dialog    int    `json:"dialog,omitempty"` // only for the tools of the AI API
-	Chat      string `json:"chat,omitempty"`
-	From      string `json:"from,omitempty"`
-	Asker     bool   `json:"is_the_asker,omitempty"`
-	At        string `json:"at,omitempty"`
-	Text      string `json:"text,omitempty"`
-	IsComment bool   `json:"is_comment,omitempty"`
-	CommentOn int    `json:"comment_on,omitempty"` // the source of its post, if the model has that
-	Dates     []date `json:"event_dates,omitempty"`
-	Zone      string `json:"zone,omitempty"`
+	Source    int          `json:"source,omitempty"`
+	Dialog    int          `json:"dialog,omitempty"` // only for the tools of the AI API
+	Chat      string       `json:"chat,omitempty"`
+	From      string       `json:"from,omitempty"`
+	Asker     bool         `json:"is_the_asker,omitempty"`
+	At        string       `json:"at,omitempty"`
+	Text      string       `json:"text,omitempty"`
+	IsComment bool         `json:"is_comment,omitempty"`
+	CommentOn int          `json:"comment_on,omitempty"` // the source of its post, if the model has that
+	Dates     []occurrence `json:"event_dates,omitempty"`
+	Zone      string       `json:"zone,omitempty"`
 
 	Where *pb.AnswerSource `json:"-"` // nil: the line quotes nothing
 }
 
-// A date is one of a gathering, on the clocks of its zone.
-type date struct {
+// A occurrence is one of a gathering, on the clocks of its zone.
+type occurrence struct {
 	Starts    string `json:"starts"`
 	Ends      string `json:"ends"`
 	CalledOff bool   `json:"called_off,omitempty"`
@@ -36,21 +36,21 @@ type date struct {
 
 // QuoteOf returns the line for a passage that was read in a conversation with a name.
 func QuoteOf(in uint64, name string, p *pb.Passage) Quote {
-	q := Quote{Chat: name, From: p.From, Asker: p.Own, At: Stamp(p.At), Text: p.Text, Zone: p.Zone, Where: &pb.AnswerSource{ConversationId: in, Seq: p.Seq}}
+	q := Quote{Chat: name, From: p.From, Asker: p.Own, At: FormatTime(p.At), Text: p.Text, Zone: p.Zone, Where: &pb.AnswerSource{ConversationId: in, Seq: p.Seq}}
 	if q.IsComment = p.Thread != 0; q.IsComment {
 		q.Where = &pb.AnswerSource{ConversationId: p.Thread, Seq: p.Seq, Under: in, Post: p.Post}
 	}
 	for _, d := range p.Dates {
 		zone := cmp.Or(entity.Zone(p.Zone), time.UTC)
-		q.Dates = append(q.Dates, date{stampIn(d.StartsAt, zone), stampIn(d.EndsAt, zone), d.CalledOff})
+		q.Dates = append(q.Dates, occurrence{formatTimeIn(d.StartsAt, zone), formatTimeIn(d.EndsAt, zone), d.CalledOff})
 	}
 	return q
 }
 
-// Stamp spells a time in Unix milliseconds for a model.
-func Stamp(millis int64) string { return stampIn(millis, time.UTC) }
+// FormatTime spells a time in Unix milliseconds for a model.
+func FormatTime(millis int64) string { return formatTimeIn(millis, time.UTC) }
 
-func stampIn(millis int64, zone *time.Location) string {
+func formatTimeIn(millis int64, zone *time.Location) string {
 	return time.UnixMilli(millis).In(zone).Format("Mon 2006-01-02 15:04 MST")
 }
 
@@ -69,49 +69,51 @@ func ReadsOf(g *pb.Grant) (reads []*pb.ReadPassagesRequest) {
 	return reads
 }
 
-// Lasts reports whether a grant of the question has not run out since. One for a single question is used up by it.
-func (c *Course) Lasts(g *pb.Grant) bool { return g.Once || c.w.node.Now().UnixMilli() < g.Until }
+// GrantValid reports whether a grant of the question has not run out since. One for a single question is used up by it.
+func (pip *Pipeline) GrantValid(g *pb.Grant) bool {
+	return g.Once || pip.w.node.Now().UnixMilli() < g.Until
+}
 
 // Read returns messages as the model may see them now. No text or name of others gets to it in another way but the talk. The
 // request must have its Bytes and Most. Posts are followed by their comments: each of the two gets half of the room, and
 // what the other does not need.
-func (c *Course) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, error) {
-	for _, g := range c.Grants {
-		if c.Lasts(g) {
+func (pip *Pipeline) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, error) {
+	for _, g := range pip.Grants {
+		if pip.GrantValid(g) {
 			req.Grants = append(req.Grants, g.Id)
 		}
 	}
-	read, err := Call[*pb.ReadPassagesResponse](c.As, req)
+	read, err := Call[*pb.ReadPassagesResponse](pip.As, req)
 	if err == nil && read.Discussed {
-		err = c.addComments(req, read)
+		err = pip.addComments(req, read)
 	}
 	if err != nil {
 		return nil, err
 	}
 	// To refuse the question instead would let one message silence the assistant for a chat.
-	leaveOut(read, func(p *pb.Passage) bool { return c.forbids(p.Text) })
-	read.Name = c.unlessForbidden(read.Name)
+	leaveOut(read, func(p *pb.Passage) bool { return pip.forbids(p.Text) })
+	read.Name = pip.unlessForbidden(read.Name)
 	for _, p := range read.Passages {
-		p.From = c.unlessForbidden(p.From)
+		p.From = pip.unlessForbidden(p.From)
 	}
 	return read, nil
 }
 
 // forbids reports whether the rules would block a text as a question.
-func (c *Course) forbids(text string) bool { return c.Reviewer.Forbids(text, c.Strict) }
+func (pip *Pipeline) forbids(text string) bool { return pip.Reviewer.Forbids(text, pip.Strict) }
 
 // unlessForbidden returns a name, or nothing if the rules forbid it.
-func (c *Course) unlessForbidden(name string) string {
-	if c.forbids(name) {
+func (pip *Pipeline) unlessForbidden(name string) string {
+	if pip.forbids(name) {
 		return ""
 	}
 	return name
 }
 
-func (c *Course) addComments(req *pb.ReadPassagesRequest, posts *pb.ReadPassagesResponse) error {
+func (pip *Pipeline) addComments(req *pb.ReadPassagesRequest, posts *pb.ReadPassagesResponse) error {
 	rest, bytes := req.CloneVT(), bytesOf(posts.Passages)
 	rest.Comments, rest.Bytes, rest.Most = true, max(1, req.Bytes/2, req.Bytes-bytes), max(1, req.Most/2, req.Most-uint32(len(posts.Passages)))
-	comments, err := Call[*pb.ReadPassagesResponse](c.As, rest)
+	comments, err := Call[*pb.ReadPassagesResponse](pip.As, rest)
 	if err != nil {
 		return err
 	}
@@ -137,24 +139,24 @@ func leaveOut(read *pb.ReadPassagesResponse, which func(*pb.Passage) bool) {
 	read.Passages, read.LeftOut = kept, read.LeftOut+uint32(len(read.Passages)-len(kept))
 }
 
-// Number gives a quote the number that it has in the receipt, or that Cite would give it.
-func (c *Course) Number(q *Quote) {
+// SourceNumber gives a quote the number that it has in the receipt, or that Cite would give it.
+func (pip *Pipeline) SourceNumber(q *Quote) {
 	if q.Where != nil {
-		q.Source, q.CommentOn = cmp.Or(c.sourceOf(q.Where.ConversationId, q.Where.Seq), len(c.Receipt.Sources)+1), c.sourceOf(q.Where.Under, q.Where.Post)
+		q.Source, q.CommentOn = cmp.Or(pip.sourceOf(q.Where.ConversationId, q.Where.Seq), len(pip.Receipt.Sources)+1), pip.sourceOf(q.Where.Under, q.Where.Post)
 	}
 }
 
 // sourceOf returns the number of a message in the receipt, or 0.
-func (c *Course) sourceOf(in, seq uint64) int {
-	return 1 + slices.IndexFunc(c.Receipt.Sources, func(s *pb.AnswerSource) bool { return s.ConversationId == in && s.Seq == seq })
+func (pip *Pipeline) sourceOf(in, seq uint64) int {
+	return 1 + slices.IndexFunc(pip.Receipt.Sources, func(s *pb.AnswerSource) bool { return s.ConversationId == in && s.Seq == seq })
 }
 
 // Cite notes in the receipt that the model is shown a quote, which has just got its number.
-func (c *Course) Cite(q Quote) {
-	if q.Source > len(c.Receipt.Sources) {
-		c.Receipt.Sources = append(c.Receipt.Sources, q.Where)
+func (pip *Pipeline) Cite(q Quote) {
+	if q.Source > len(pip.Receipt.Sources) {
+		pip.Receipt.Sources = append(pip.Receipt.Sources, q.Where)
 	}
-	if c.Sends(pb.AnswerReceipt_MESSAGES); q.From != "" || strings.Contains(q.Text, "@") {
-		c.Sends(pb.AnswerReceipt_NAMES)
+	if pip.RecordDataKind(pb.AnswerReceipt_MESSAGES); q.From != "" || strings.Contains(q.Text, "@") {
+		pip.RecordDataKind(pb.AnswerReceipt_NAMES)
 	}
 }

@@ -38,7 +38,7 @@ func (p *prompt) recommend() (err error) {
 		case pb.Discovered_POST, pb.Discovered_GATHERING:
 			post := recommendedSource{Why: reasons[r.Reason], where: &pb.AnswerSource{ConversationId: it.ConversationId, Seq: it.Seq}}
 			if it.Gathering != nil {
-				post.Starts = Stamp(it.Gathering.StartsAt)
+				post.Starts = FormatTime(it.Gathering.StartsAt)
 			}
 			p.recommended = append(p.recommended, post)
 		}

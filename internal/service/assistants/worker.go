@@ -63,12 +63,12 @@ type Assistant struct {
 	streams chan struct{} // has a value for each request in progress
 	further chan struct{} // the same for those that are not the first of their person, also while they wait
 
-	mu     sync.Mutex            // guards shares
-	shares map[entity.Ref]*share // of those who have a request
+	mu     sync.Mutex                // guards shares
+	shares map[entity.Ref]*userSlots // of those who have a request
 }
 
-// A share is the part of a model that one person can occupy.
-type share struct {
+// A userSlots is the part of a model that one person can occupy.
+type userSlots struct {
 	streams  chan struct{} // has a value for each of their requests that is in progress, or waits for the model
 	first    chan struct{} // has a value for the one of them that needs none of the further streams
 	requests int           // also those that wait for the share
@@ -80,13 +80,13 @@ const shareOf, furtherOf = 4, 2
 
 func newAssistant(name string, c Config, client *llm.Client) *Assistant {
 	return &Assistant{
-		Config: c, Item: c.Item(name), Client: client, shares: map[entity.Ref]*share{},
+		Config: c, Item: c.Item(name), Client: client, shares: map[entity.Ref]*userSlots{},
 		streams: make(chan struct{}, c.Connections()), further: make(chan struct{}, max(1, c.Connections()/furtherOf)),
 	}
 }
 
-// Enter waits until the model has room for one more request of a person. Call leave when that has ended.
-func (a *Assistant) Enter(ctx context.Context, asker entity.Ref) (leave func(), err error) {
+// Acquire waits until the model has room for one more request of a person. Call leave when that has ended.
+func (a *Assistant) Acquire(ctx context.Context, asker entity.Ref) (leave func(), err error) {
 	own := a.count(asker, 1)
 	var held []chan struct{}
 	leave = func() {
@@ -96,7 +96,7 @@ func (a *Assistant) Enter(ctx context.Context, asker entity.Ref) (leave func(), 
 		a.count(asker, -1)
 	}
 	for _, either := range [][2]chan struct{}{{own.streams}, {own.first, a.further}, {a.streams}} {
-		places := take(ctx, either[0], either[1])
+		places := acquireSlot(ctx, either[0], either[1])
 		if places == nil {
 			leave()
 			return nil, context.Cause(ctx)
@@ -106,8 +106,8 @@ func (a *Assistant) Enter(ctx context.Context, asker entity.Ref) (leave func(), 
 	return leave, nil
 }
 
-// take waits for a place in rather, or else in other, which may be nil. It returns where it has got one, or nil.
-func take(ctx context.Context, rather, other chan struct{}) chan struct{} {
+// acquireSlot waits for a place in rather, or else in other, which may be nil. It returns where it has got one, or nil.
+func acquireSlot(ctx context.Context, rather, other chan struct{}) chan struct{} {
 	select {
 	case rather <- struct{}{}:
 		return rather
@@ -124,12 +124,12 @@ func take(ctx context.Context, rather, other chan struct{}) chan struct{} {
 }
 
 // count adds to the requests of a person, and returns their share.
-func (a *Assistant) count(asker entity.Ref, requests int) *share {
+func (a *Assistant) count(asker entity.Ref, requests int) *userSlots {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	s := a.shares[asker]
 	if s == nil {
-		s = &share{streams: make(chan struct{}, max(1, cap(a.streams)/shareOf)), first: make(chan struct{}, 1)}
+		s = &userSlots{streams: make(chan struct{}, max(1, cap(a.streams)/shareOf)), first: make(chan struct{}, 1)}
 		a.shares[asker] = s
 	}
 	if s.requests += requests; s.requests == 0 {
@@ -146,7 +146,7 @@ type Worker struct {
 	metrics    *metrics
 	startedAt  int64 // Unix milliseconds
 
-	crew    *workgroup.Group
+	workers *workgroup.Group
 	node    Node                     // set by Serve
 	tenants map[entity.Tenant]string // their names; set by Serve
 
@@ -158,7 +158,7 @@ type Worker struct {
 // New reads the keys of the models.
 func New(deps Deps) (w *Worker, err error) {
 	w = &Worker{
-		deps: deps, assistants: map[string]*Assistant{}, reviewers: map[string]*moderation.Reviewer{}, crew: workgroup.New(deps.Log),
+		deps: deps, assistants: map[string]*Assistant{}, reviewers: map[string]*moderation.Reviewer{}, workers: workgroup.New(deps.Log),
 		answers: map[entity.Ref]map[uint64]context.CancelFunc{}, startedAt: time.Now().UnixMilli(),
 	}
 	for name, c := range deps.Assistants {
@@ -185,12 +185,12 @@ func (w *Worker) Serve(node Node) {
 			w.tenants[t] = name
 		}
 	}
-	w.crew.MarkReady()
+	w.workers.MarkReady()
 }
 
 // Stop ends all work. The answers stay open, and are begun again after the next start.
 func (w *Worker) Stop() {
-	w.crew.Stop(context.Background(), 0)
+	w.workers.Stop(context.Background(), 0)
 	for _, a := range w.assistants {
 		a.Client.Close()
 	}
@@ -226,20 +226,20 @@ func (w *Worker) Wants(entity.Tenant) bool { return true }
 
 // Handle implements host.Consumer.
 func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
-	w.crew.Go(func() {
-		if !w.crew.WaitReady() {
+	w.workers.Go(func() {
+		if !w.workers.WaitReady() {
 			return // The event comes again after the next start.
 		}
 		defer done(nil)
-		waiting, err := call[*pb.WaitingAnswersResponse](w.crew.Context(), w, entity.Caller{Tenant: e.Ref.Tenant}, &pb.WaitingAnswersRequest{ConversationId: e.Ref.ID})
+		waiting, err := call[*pb.WaitingAnswersResponse](w.workers.Context(), w, entity.Caller{Tenant: e.Ref.Tenant}, &pb.WaitingAnswersRequest{ConversationId: e.Ref.ID})
 		if err == nil { // Otherwise the conversation asks again.
-			w.match(e, waiting.Questions)
+			w.reconcile(e, waiting.Questions)
 		}
 	})
 }
 
-// match makes the answers in progress those that were open at an event or later.
-func (w *Worker) match(e entity.JournalEntry, questions []uint64) {
+// reconcile makes the answers in progress those that were open at an event or later.
+func (w *Worker) reconcile(e entity.JournalEntry, questions []uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for question, cancel := range w.answers[e.Ref] {
@@ -248,17 +248,17 @@ func (w *Worker) match(e entity.JournalEntry, questions []uint64) {
 		}
 	}
 	for _, question := range questions {
-		if w.answers[e.Ref][question] != nil || w.count == maxAnswers || w.crew.Context().Err() != nil {
+		if w.answers[e.Ref][question] != nil || w.count == maxAnswers || w.workers.Context().Err() != nil {
 			continue
 		}
 		if w.answers[e.Ref] == nil {
 			w.answers[e.Ref] = map[uint64]context.CancelFunc{}
 		}
-		ctx, cancel := context.WithCancel(w.crew.Context())
+		ctx, cancel := context.WithCancel(w.workers.Context())
 		w.answers[e.Ref][question] = cancel
 		w.count++
 		w.metrics.open.Inc()
-		w.crew.Go(func() { // It ends with the answer, or with Stop.
+		w.workers.Go(func() { // It ends with the answer, or with Stop.
 			defer w.drop(e.Ref, question)
 			(&answer{w: w, in: e.Ref, question: question}).run(ctx)
 		})

@@ -9,14 +9,14 @@ import (
 	"kith/actors/entity"
 )
 
-func TestAFewPeopleCannotHoldAllStreams(t *testing.T) {
+func TestAcquire_FewUsersCannotHoldAllStreams(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAssistant("ask", Config{MaxStreams: 100}, nil)
 		var leaves []func()
 		enter := func(person uint64, times int) (entered int) {
 			for range times {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-				if leave, err := a.Enter(ctx, entity.Ref{ID: person}); err == nil {
+				if leave, err := a.Acquire(ctx, entity.Ref{ID: person}); err == nil {
 					entered, leaves = entered+1, append(leaves, leave)
 				}
 				cancel()

@@ -36,28 +36,28 @@ func (t tenant) age(id string) (*age, error) {
 		return nil, err
 	}
 	said := reply.(*pb.AgeReportsResponse)
-	a := &age{Band: strings.ToLower(said.Band.String()), Checked: said.Checked, Doubted: said.Doubted, FrozenUntil: moment(said.FrozenUntil), Reports: []ageReport{}}
+	a := &age{Band: strings.ToLower(said.Band.String()), Checked: said.Checked, Doubted: said.Doubted, FrozenUntil: timeFromMillis(said.FrozenUntil), Reports: []ageReport{}}
 	for _, r := range said.Reports {
-		a.Reports = append(a.Reports, ageReport{r.UserId, moment(r.At), r.Reason, r.Close})
+		a.Reports = append(a.Reports, ageReport{r.UserId, timeFromMillis(r.At), r.Reason, r.Close})
 	}
 	return a, nil
 }
 
 func (t tenant) asksAge() bool { return user.AskAge.Of(t.Host.Policy(t.number)) }
 
-type doubted struct {
+type reportedUser struct {
 	ID      string    `json:"id"`
 	Since   time.Time `json:"since"`
 	Reports uint32    `json:"reports"`
 	Frozen  bool      `json:"frozen"`
 }
 
-// doubted lists the people who were reported as too young.
-func (c *Console) doubted(operator string, req listRequest) (page[doubted], error) {
-	p := page[doubted]{Items: []doubted{}}
-	t, err := c.tenant(operator, req.in)
+// reportedUsers lists the people who were reported as too young.
+func (c *Console) reportedUsers(operator string, req listRequest) (page[reportedUser], error) {
+	p := page[reportedUser]{Items: []reportedUser{}}
+	t, err := c.tenant(operator, req.tenantRequest)
 	if err == nil {
-		err = t.recordLook("listed people who may be too young", entity.Ref{})
+		err = t.recordInspection("listed people who may be too young", entity.Ref{})
 	}
 	if err != nil {
 		return p, err
@@ -68,7 +68,7 @@ func (c *Console) doubted(operator string, req listRequest) (page[doubted], erro
 	}
 	list := reply.(*pb.ListDoubtedResponse)
 	for _, d := range list.People {
-		p.Items = append(p.Items, doubted{d.UserId, moment(d.Since), d.Reports, d.Frozen})
+		p.Items = append(p.Items, reportedUser{d.UserId, timeFromMillis(d.Since), d.Reports, d.Frozen})
 		if list.Cursor != "" {
 			p.Next = entity.UserNumber(t.number, d.UserId)
 		}

@@ -44,20 +44,20 @@ type Console struct {
 	Monitor   *monitor.Monitor
 	Log       *monitor.Log
 	Webhooks  *webhooks.Worker
-	Depot     *files.Service
+	Files     *files.Service
 	BackupDir string
 	Settings  func() []Setting
 	Mailbox   *signin.Mailbox // may be nil
 
-	looks  looks
-	census census
+	recent recentInspections
+	stats  tableStats
 }
 
 // none is a request or an answer without fields.
 type none = struct{}
 
-// Questions returns everything that can be asked, by its path.
-func (c *Console) Questions() map[string]httpapi.ConsoleHandler {
+// Handlers returns everything that can be asked, by its path.
+func (c *Console) Handlers() map[string]httpapi.ConsoleHandler {
 	return map[string]httpapi.ConsoleHandler{
 		"overview":             httpapi.JSONHandler(c.overview),
 		"users":                httpapi.JSONHandler(c.users),
@@ -67,7 +67,7 @@ func (c *Console) Questions() map[string]httpapi.ConsoleHandler {
 		"user/reinstate":       httpapi.JSONHandler(c.reinstate),
 		"user/age":             httpapi.JSONHandler(c.correctAge),
 		"user/dismiss-reports": httpapi.JSONHandler(c.dismissReports),
-		"ages":                 httpapi.JSONHandler(c.doubted),
+		"ages":                 httpapi.JSONHandler(c.reportedUsers),
 		"reports":              httpapi.JSONHandler(c.reports),
 		"reports/case":         httpapi.JSONHandler(c.report),
 		"reports/file":         httpapi.JSONHandler(c.reportedFile),
@@ -76,7 +76,7 @@ func (c *Console) Questions() map[string]httpapi.ConsoleHandler {
 		"conversation":         httpapi.JSONHandler(c.conversation),
 		"live":                 httpapi.JSONHandler(c.live),
 		"webhooks":             httpapi.JSONHandler(c.webhooks),
-		"webhooks/again":       httpapi.JSONHandler(c.sendAgain),
+		"webhooks/again":       httpapi.JSONHandler(c.redeliver),
 		"storage":              httpapi.JSONHandler(c.storage),
 		"backups":              httpapi.JSONHandler(c.backups),
 		"log":                  listOf("lines", c.Log.Lines),
@@ -127,8 +127,8 @@ func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error
 	return o, nil
 }
 
-// in is the part of a request that names a tenant.
-type in struct {
+// tenantRequest is the part of a request that names a tenant.
+type tenantRequest struct {
 	Tenant string `json:"tenant"` // empty: the only one
 }
 
@@ -139,7 +139,7 @@ type tenant struct {
 	number         entity.Tenant
 }
 
-func (c *Console) tenant(operator string, req in) (tenant, error) {
+func (c *Console) tenant(operator string, req tenantRequest) (tenant, error) {
 	if req.Tenant == "" && len(c.Server.Tenants) == 1 {
 		req.Tenant = c.Server.Tenants[0]
 	}

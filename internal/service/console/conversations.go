@@ -10,7 +10,7 @@ import (
 	"kith/gateway/httpapi"
 )
 
-type talk struct {
+type conversationInfo struct {
 	ID       uint64        `json:"id"`
 	Type     string        `json:"type"`
 	Name     string        `json:"name,omitempty"`
@@ -27,17 +27,17 @@ type member struct {
 	Joined time.Time `json:"joined,omitzero"`
 }
 
-func talkOf(v *entity.View) *talk {
+func conversationInfoOf(v *entity.View) *conversationInfo {
 	info, ok := conversation.Info.Get(v)
 	if !ok {
 		return nil
 	}
 	head := v.Head()
-	return &talk{v.Self().ID, strings.ToLower(info.Type.String()), info.Name, info.Members, head.Ordinal, moment(info.CreatedAt), moment(head.At), nil}
+	return &conversationInfo{v.Self().ID, strings.ToLower(info.Type.String()), info.Name, info.Members, head.Ordinal, timeFromMillis(info.CreatedAt), timeFromMillis(head.At), nil}
 }
 
-func (c *Console) conversations(operator string, req listRequest) (page[*talk], error) {
-	return list(c, operator, req, pb.Kind_CONVERSATION, "listed conversations", talkOf)
+func (c *Console) conversations(operator string, req listRequest) (page[*conversationInfo], error) {
+	return list(c, operator, req, pb.Kind_CONVERSATION, "listed conversations", conversationInfoOf)
 }
 
 type conversationRequest struct {
@@ -45,14 +45,14 @@ type conversationRequest struct {
 	ID          uint64 `json:"id"`
 }
 
-func (c *Console) conversation(operator string, req conversationRequest) (found *talk, err error) {
-	t, err := c.tenant(operator, req.in)
+func (c *Console) conversation(operator string, req conversationRequest) (found *conversationInfo, err error) {
+	t, err := c.tenant(operator, req.tenantRequest)
 	if err != nil {
 		return nil, err
 	}
 	ref := entity.Conversation(t.number, req.ID)
 	err = c.browse(ref, func(v *entity.View) {
-		if found = talkOf(v); found != nil {
+		if found = conversationInfoOf(v); found != nil {
 			found.Members = members(v, req.After)
 		}
 	})
@@ -62,7 +62,7 @@ func (c *Console) conversation(operator string, req conversationRequest) (found 
 	case found == nil:
 		return nil, entity.Errorf(entity.NotFound, "%s has no conversation with this number", t.name)
 	}
-	return found, t.recordLook("looked at the members of a conversation", ref)
+	return found, t.recordInspection("looked at the members of a conversation", ref)
 }
 
 func members(v *entity.View, after uint64) *page[member] {
@@ -73,7 +73,7 @@ func members(v *entity.View, after uint64) *page[member] {
 			break
 		}
 		m, _ := conversation.Members.Get(v, pb.MemberKey(key))
-		p.Items, after = append(p.Items, member{m.GetUserId(), strings.ToLower(m.GetRole().String()), moment(m.GetJoinedAt())}), key.User
+		p.Items, after = append(p.Items, member{m.GetUserId(), strings.ToLower(m.GetRole().String()), timeFromMillis(m.GetJoinedAt())}), key.User
 	}
 	return p
 }
@@ -85,9 +85,9 @@ type liveRequest struct {
 
 // live is the tail, without the field that asks for messages.
 func (c *Console) live(operator string, req liveRequest) (httpapi.TailResult, error) {
-	t, err := c.tenant(operator, req.in)
+	t, err := c.tenant(operator, req.tenantRequest)
 	if err == nil {
-		err = t.recordLook("watched who does what, without content", entity.Ref{})
+		err = t.recordInspection("watched who does what, without content", entity.Ref{})
 	}
 	if err != nil {
 		return httpapi.TailResult{}, err

@@ -20,8 +20,8 @@ const (
 	pageSize, maxPassed = 50, 1000
 )
 
-// looks are the inspections of the last minutes.
-type looks struct {
+// recentInspections are the inspections of the last minutes.
+type recentInspections struct {
 	mu sync.Mutex // guards at, and is held while one is recorded
 	at map[entity.AuditRecord]time.Time
 }
@@ -34,9 +34,9 @@ func (t tenant) inspection(reason string, about entity.Ref) entity.AuditRecord {
 	return i
 }
 
-// recordLook returns when it is durable that the operator looks at something.
-func (t tenant) recordLook(reason string, about entity.Ref) error {
-	i, l := t.inspection(reason, about), &t.looks
+// recordInspection returns when it is durable that the operator looks at something.
+func (t tenant) recordInspection(reason string, about entity.Ref) error {
+	i, l := t.inspection(reason, about), &t.recent
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.at == nil {
@@ -84,7 +84,7 @@ func (c *Console) browse(ref entity.Ref, look func(*entity.View)) error {
 
 // A listRequest asks for a page of a list.
 type listRequest struct {
-	in
+	tenantRequest
 	After uint64 `json:"after"` // next of the page before
 }
 
@@ -97,9 +97,9 @@ type page[T any] struct {
 // list returns a page of the entities of a kind. item returns nil for one that is left out.
 func list[T any](c *Console, operator string, req listRequest, kind pb.Kind, reason string, item func(*entity.View) *T) (page[*T], error) {
 	p := page[*T]{Items: []*T{}}
-	t, err := c.tenant(operator, req.in)
+	t, err := c.tenant(operator, req.tenantRequest)
 	if err == nil {
-		err = t.recordLook(reason, entity.Ref{})
+		err = t.recordInspection(reason, entity.Ref{})
 	}
 	if err != nil {
 		return p, err
@@ -121,8 +121,8 @@ func list[T any](c *Console, operator string, req listRequest, kind pb.Kind, rea
 	return p, err
 }
 
-// moment converts Unix milliseconds; 0 becomes the zero time, which JSON leaves out.
-func moment(ms int64) time.Time {
+// timeFromMillis converts Unix milliseconds; 0 becomes the zero time, which JSON leaves out.
+func timeFromMillis(ms int64) time.Time {
 	if ms == 0 {
 		return time.Time{}
 	}

@@ -24,30 +24,30 @@ import (
 // pieceBytes is how much of a file one answer has.
 const pieceBytes = 4 << 20
 
-type waitingCase struct {
-	Conversation uint64    `json:"conversation"`
-	Case         uint64    `json:"case"`
-	Kind         string    `json:"kind"`
-	Grave        bool      `json:"grave"`
-	Since        time.Time `json:"since"`
-	Place        *talk     `json:"place"`
+type pendingCase struct {
+	Conversation uint64            `json:"conversation"`
+	Case         uint64            `json:"case"`
+	Kind         string            `json:"kind"`
+	Grave        bool              `json:"grave"`
+	Since        time.Time         `json:"since"`
+	Place        *conversationInfo `json:"place"`
 }
 
 type reportsRequest struct {
-	in
+	tenantRequest
 	After string `json:"after"` // next of the page before
 }
 
-type waitingCases struct {
-	Items []waitingCase `json:"items"`
+type pendingCases struct {
+	Items []pendingCase `json:"items"`
 	Next  string        `json:"next,omitempty"`
 }
 
-func (c *Console) reports(operator string, req reportsRequest) (waitingCases, error) {
-	p := waitingCases{Items: []waitingCase{}}
-	t, err := c.tenant(operator, req.in)
+func (c *Console) reports(operator string, req reportsRequest) (pendingCases, error) {
+	p := pendingCases{Items: []pendingCase{}}
+	t, err := c.tenant(operator, req.tenantRequest)
 	if err == nil {
-		err = t.recordLook("listed reports", entity.Ref{})
+		err = t.recordInspection("listed reports", entity.Ref{})
 	}
 	if err != nil {
 		return p, err
@@ -59,14 +59,14 @@ func (c *Console) reports(operator string, req reportsRequest) (waitingCases, er
 	list := reply.(*pb.WaitingReportsResponse)
 	p.Next = list.Cursor
 	for _, one := range list.Cases {
-		p.Items = append(p.Items, waitingCase{one.ConversationId, one.CaseId, strings.ToLower(one.Kind.String()), one.Grave, moment(one.At), t.place(one.ConversationId)})
+		p.Items = append(p.Items, pendingCase{one.ConversationId, one.CaseId, strings.ToLower(one.Kind.String()), one.Grave, timeFromMillis(one.At), t.place(one.ConversationId)})
 	}
 	return p, nil
 }
 
 // place returns nil for a conversation that is damaged: that must not hide the other reports.
-func (t tenant) place(id uint64) (found *talk) {
-	_ = t.browse(entity.Conversation(t.number, id), func(v *entity.View) { found = talkOf(v) }) // See above.
+func (t tenant) place(id uint64) (found *conversationInfo) {
+	_ = t.browse(entity.Conversation(t.number, id), func(v *entity.View) { found = conversationInfoOf(v) }) // See above.
 	return found
 }
 
@@ -87,14 +87,14 @@ func (t tenant) reportNotices() []monitor.Notice {
 }
 
 type caseRequest struct {
-	in
+	tenantRequest
 	Conversation uint64 `json:"conversation"`
 	Case         uint64 `json:"case"`
 }
 
 // findCase returns a case that is for the operator, when it is durable that they look at it.
 func (c *Console) findCase(operator string, req caseRequest) (tenant, *pb.ReportCaseItem, error) {
-	t, err := c.tenant(operator, req.in)
+	t, err := c.tenant(operator, req.tenantRequest)
 	if err != nil {
 		return t, nil, err
 	}
@@ -106,13 +106,13 @@ func (c *Console) findCase(operator string, req caseRequest) (tenant, *pb.Report
 	if len(found) == 0 || found[0].Id != req.Case || !found[0].About.ForOperator {
 		return t, nil, entity.Errorf(entity.NotFound, "no such report waits for you; it may have been decided")
 	}
-	return t, found[0], t.recordLook("looked at a report", entity.Conversation(t.number, req.Conversation))
+	return t, found[0], t.recordInspection("looked at a report", entity.Conversation(t.number, req.Conversation))
 }
 
 type openCase struct {
-	Place *talk           `json:"place"`
-	Files []string        `json:"files"` // refs
-	Item  json.RawMessage `json:"item"`  // as in Reports.List
+	Place *conversationInfo `json:"place"`
+	Files []string          `json:"files"` // refs
+	Item  json.RawMessage   `json:"item"`  // as in Reports.List
 }
 
 func (c *Console) report(operator string, req caseRequest) (openCase, error) {
@@ -124,41 +124,41 @@ func (c *Console) report(operator string, req caseRequest) (openCase, error) {
 	return openCase{t.place(req.Conversation), append([]string{}, conversation.Files(item.Content)...), text}, err
 }
 
-type pieceRequest struct {
+type fileChunkRequest struct {
 	caseRequest
 	Ref  string `json:"ref"`
 	From uint32 `json:"from"` // number of the piece
 }
 
-type piece struct {
+type fileChunk struct {
 	Kind string `json:"kind"`
 	Mime string `json:"mime"`
 	Data []byte `json:"data"`
 	More bool   `json:"more"`
 }
 
-func (c *Console) reportedFile(operator string, req pieceRequest) (piece, error) {
+func (c *Console) reportedFile(operator string, req fileChunkRequest) (fileChunk, error) {
 	t, item, err := c.findCase(operator, req.caseRequest)
 	if err != nil {
-		return piece{}, err
+		return fileChunk{}, err
 	}
 	if !slices.Contains(conversation.Files(item.Content), req.Ref) {
-		return piece{}, entity.Errorf(entity.NotFound, "the report has no such file")
+		return fileChunk{}, entity.Errorf(entity.NotFound, "the report has no such file")
 	}
-	f, err := c.Depot.Find(entity.KeyCaller(t.number, actsAs, ""), &pb.FilePlace{Ref: req.Ref, ConversationId: req.Conversation}, files.Original)
+	f, err := c.Files.Find(entity.KeyCaller(t.number, actsAs, ""), &pb.FilePlace{Ref: req.Ref, ConversationId: req.Conversation}, files.Original)
 	if err != nil {
-		return piece{}, err
+		return fileChunk{}, err
 	}
 	from := int64(req.From) * pieceBytes
 	if from >= f.Bytes {
-		return piece{}, entity.Errorf(entity.Invalid, "the file has no such piece")
+		return fileChunk{}, entity.Errorf(entity.Invalid, "the file has no such piece")
 	}
 	body, err := f.Open(from, min(pieceBytes, f.Bytes-from), func() error { return nil })
 	if err != nil {
-		return piece{}, err
+		return fileChunk{}, err
 	}
 	data, err := io.ReadAll(body)
-	return piece{strings.ToLower(f.Kind.String()), f.Mime, data, from+pieceBytes < f.Bytes}, errors.Join(err, body.Close())
+	return fileChunk{strings.ToLower(f.Kind.String()), f.Mime, data, from+pieceBytes < f.Bytes}, errors.Join(err, body.Close())
 }
 
 type decideRequest struct {

@@ -31,7 +31,7 @@ const (
 	maxBackups = 100
 )
 
-type census struct {
+type tableStats struct {
 	mu sync.Mutex // guards what is below, and is held while rows are counted
 	entity.TableStats
 	pieces int
@@ -54,12 +54,12 @@ type table struct {
 	Erased   bool   `json:"erased"`
 }
 
-func (c *Console) storage(operator string, req in) (all tables, err error) {
+func (c *Console) storage(operator string, req tenantRequest) (all tables, err error) {
 	t, err := c.tenant(operator, req)
 	if err != nil {
 		return all, err
 	}
-	n := &c.census
+	n := &c.stats
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.Done && time.Since(n.at) > time.Duration(n.pieces)*censusLife {
@@ -75,25 +75,25 @@ func (c *Console) storage(operator string, req in) (all tables, err error) {
 	}
 	for name, d := range c.Host.Registry.TableSchemas() {
 		size, pol := n.Size(d), c.Host.Policy(t.number)
-		all.Tables = append(all.Tables, table{name, size.Rows, size.Bytes, d.Purpose, kept(d, pol), d.Export != "", erased(name, d, pol)})
+		all.Tables = append(all.Tables, table{name, size.Rows, size.Bytes, d.Purpose, retentionText(d, pol), d.Export != "", isErasedWithUser(name, d, pol)})
 	}
 	slices.SortFunc(all.Tables, func(a, b table) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Name, b.Name)) })
 	return all, err
 }
 
-// kept says when a row goes at the latest, in the words that people read if they read about the table.
-func kept(d *pb.Table, pol *policy.Policy) string {
+// retentionText says when a row goes at the latest, in the words that people read if they read about the table.
+func retentionText(d *pb.Table, pol *policy.Policy) string {
 	switch {
 	case d.Keep == "" && d.At != "":
 		return "Until its own end, if it has one"
 	case d.Keep == "" && d.Life == pb.Table_WITH_ENTITY && d.Export == "":
 		return "No time limit"
 	}
-	return strings.Replace(legal.LifeOf(d, pol), "your", "the", 1)
+	return strings.Replace(legal.RetentionOf(d, pol), "your", "the", 1)
 }
 
-// erased reports whether what a table has about somebody goes with them.
-func erased(name string, d *pb.Table, pol *policy.Policy) bool {
+// isErasedWithUser reports whether what a table has about somebody goes with them.
+func isErasedWithUser(name string, d *pb.Table, pol *policy.Policy) bool {
 	return d.Erase == pb.Erase_DELETE || name == "Log" && policy.KeyOf("account_delete_messages").Value(pol) == true
 }
 

@@ -42,7 +42,7 @@ func (c *Console) person(v *entity.View) *person {
 	profile, _ := user.Profiles.Get(v)
 	return &person{
 		ID: account.UserId, Name: strings.TrimSpace(profile.GetFirstName() + " " + profile.GetLastName()), Username: profile.GetUsername(),
-		Online: c.Host.Online(v.Self()), Created: moment(account.CreatedAt), Used: moment(account.UsedAt), SuspendedFor: account.SuspendedFor,
+		Online: c.Host.Online(v.Self()), Created: timeFromMillis(account.CreatedAt), Used: timeFromMillis(account.UsedAt), SuspendedFor: account.SuspendedFor,
 	}
 }
 
@@ -51,7 +51,7 @@ func (c *Console) users(operator string, req listRequest) (page[*person], error)
 }
 
 type userRequest struct {
-	in
+	tenantRequest
 	User string `json:"user"`
 }
 
@@ -61,7 +61,7 @@ type findRequest struct {
 }
 
 func (c *Console) user(operator string, req findRequest) (*person, error) {
-	t, err := c.tenant(operator, req.in)
+	t, err := c.tenant(operator, req.tenantRequest)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (c *Console) user(operator string, req findRequest) (*person, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p, t.recordLook("looked at a user", entity.User(t.number, p.ID))
+	return p, t.recordInspection("looked at a user", entity.User(t.number, p.ID))
 }
 
 func (t tenant) withDevices(id string) (p *person, err error) {
@@ -89,7 +89,7 @@ func (t tenant) withDevices(id string) (p *person, err error) {
 		}
 		p.Devices = []device{}
 		for key, d := range user.Devices.Scan(v, nil) {
-			p.Devices = append(p.Devices, device{key.Device, entity.DeviceName(d.Model, d.Os), d.App, moment(d.AddedAt), moment(d.ConnectedAt)})
+			p.Devices = append(p.Devices, device{key.Device, entity.DeviceName(d.Model, d.Os), d.App, timeFromMillis(d.AddedAt), timeFromMillis(d.ConnectedAt)})
 		}
 		p.Online = p.Online && len(p.Devices) > 0 // Presence waits a moment for somebody to come back.
 	})
@@ -129,7 +129,7 @@ func (c *Console) reinstate(operator string, req userRequest) (none, error) {
 // act calls a method as a server key would, as a user or as the tenant. It is recorded first, so the record
 // says what was asked for, and not whether it happened.
 func (c *Console) act(operator string, on userRequest, what, as string, req proto.Message) (none, error) {
-	t, err := c.tenant(operator, on.in)
+	t, err := c.tenant(operator, on.tenantRequest)
 	if err == nil {
 		_, err = t.withDevices(on.User)
 	}

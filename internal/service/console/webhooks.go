@@ -13,7 +13,7 @@ type webhook struct {
 	webhooks.Status
 }
 
-func (c *Console) webhooks(operator string, req in) (w webhook, err error) {
+func (c *Console) webhooks(operator string, req tenantRequest) (w webhook, err error) {
 	t, err := c.tenant(operator, req)
 	if err == nil {
 		w.Status, w.Configured = c.Webhooks.Status(t.number)
@@ -24,16 +24,16 @@ func (c *Console) webhooks(operator string, req in) (w webhook, err error) {
 	return w, err
 }
 
-type againRequest struct {
-	in
+type redeliverRequest struct {
+	tenantRequest
 	ConversationID uint64 `json:"conversation_id"` // 0: only what is waiting
 	Seq            uint64 `json:"seq"`
 }
 
-// sendAgain tries everything that waits now, and repeats one of the latest attempts. It takes no other event:
+// redeliver tries everything that waits now, and repeats one of the latest attempts. It takes no other event:
 // the console must not be a way to send old messages anywhere.
-func (c *Console) sendAgain(operator string, req againRequest) (none, error) {
-	t, err := c.tenant(operator, req.in)
+func (c *Console) redeliver(operator string, req redeliverRequest) (none, error) {
+	t, err := c.tenant(operator, req.tenantRequest)
 	if err != nil {
 		return none{}, err
 	}

@@ -61,9 +61,9 @@ func (u *upload) clean() (facts *pb.FileFacts, path string, err error) {
 	}
 	kind, mime := media.Sniff(u.file, int64(u.row.Length))
 	switch claimed, _, _ := strings.Cut(u.row.ClaimedMime, "/"); {
-	case claimed == "image" && kind != media.Picture:
+	case claimed == "image" && kind != media.Image:
 		return nil, "", u.refuse(falseType, errInvalidImage)
-	case (claimed == "audio" || claimed == "video") && kind != media.Sound && kind != media.Film:
+	case (claimed == "audio" || claimed == "video") && kind != media.Sound && kind != media.Video:
 		return nil, "", u.refuse(falseType, errInvalidVideo)
 	case kind == media.Document:
 		return facts, u.file.Name(), nil
@@ -73,9 +73,9 @@ func (u *upload) clean() (facts *pb.FileFacts, path string, err error) {
 	switch {
 	case err == nil, errors.Is(err, ErrDiskFull):
 		return facts, path, err
-	case errors.Is(err, media.ErrNotPicture):
+	case errors.Is(err, media.ErrNotImage):
 		err = u.refuse(falseType, errInvalidImage)
-	case errors.Is(err, media.ErrNotFilm):
+	case errors.Is(err, media.ErrNotVideo):
 		err = u.refuse(falseType, errInvalidVideo)
 	case errors.Is(err, media.ErrTooManyPixels):
 		err = u.refuse(tooManyPixels, entity.Errorf(entity.TooLarge, "this picture has too many pixels; make it smaller, or send it as a document"))
@@ -102,7 +102,7 @@ func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileFacts) (path string,
 		return "", media.ErrBusy
 	}
 	switch kind {
-	case media.Picture:
+	case media.Image:
 		facts.Kind, path = pb.FileFacts_PICTURE, u.file.Name()+cleanSuffix
 		return path, u.cleanImage(path, facts)
 	case media.Sound:
@@ -110,7 +110,7 @@ func (u *upload) cleanInTurn(kind media.Kind, facts *pb.FileFacts) (path string,
 	default:
 		facts.Kind = pb.FileFacts_FILM
 	}
-	worked, err := u.cleaner.Film(u.group.Context(), u.file)
+	worked, err := u.cleaner.Video(u.group.Context(), u.file)
 	u.transfers.chargeDelay(u.who, worked)
 	return u.file.Name(), err
 }
@@ -127,7 +127,7 @@ func (u *upload) cleanImage(path string, facts *pb.FileFacts) error {
 		return err
 	}
 	w := bufio.NewWriterSize(out, bufferBytes)
-	p, err := u.cleaner.Picture(u.group.Context(), w, u.file, int64(u.row.Length))
+	p, err := u.cleaner.Image(u.group.Context(), w, u.file, int64(u.row.Length))
 	u.transfers.chargeDelay(u.who, p.HeldUp)
 	facts.Width, facts.Height, facts.Blur, facts.ThumbnailMime = uint32(p.Width), uint32(p.Height), p.Blur, p.ThumbnailType
 	facts.Bytes, facts.MediumBytes, facts.SmallBytes = uint64(p.Bytes), uint64(p.MediumBytes), uint64(p.SmallBytes)

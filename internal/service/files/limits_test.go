@@ -100,7 +100,7 @@ func TestWhoHasHeldUpOthersWaitsWithTheirNextFile(t *testing.T) {
 	for range 70 { // Short times add up.
 		u.transfers.chargeDelay(u.who, 100*time.Millisecond)
 	}
-	for _, kind := range []media.Kind{media.Picture, media.Film, media.Sound} {
+	for _, kind := range []media.Kind{media.Image, media.Video, media.Sound} {
 		if _, err := u.cleanInTurn(kind, nil); !errors.Is(err, media.ErrBusy) {
 			t.Errorf("they get %v for a file of kind %v, want to try again", err, kind)
 		}
@@ -124,7 +124,7 @@ func TestTheTimeOfFilmsCountsAgainstTheirOwner(t *testing.T) {
 	defer u.file.Close()
 	u.transfers.chargeDelay(u.who, 5900*time.Millisecond)
 	for range 100 {
-		if _, err := u.cleanInTurn(media.Film, &pb.FileFacts{}); errors.Is(err, media.ErrBusy) {
+		if _, err := u.cleanInTurn(media.Video, &pb.FileFacts{}); errors.Is(err, media.ErrBusy) {
 			return
 		}
 	}

@@ -17,19 +17,19 @@ const SitemapPath = "/sitemap.xml"
 // sitemapPages bounds the pages of the list whose tribes the sitemap names: the largest hundred. It leads to the list for the others.
 const sitemapPages = 5
 
-func (v *Visit) tribes(cursor string) (*pb.DiscoverResponse, *entity.Error) {
-	return ask[*pb.DiscoverResponse](v, &pb.GatherDiscoveredRequest{Sought: &pb.DiscoverRequest{Cursor: cursor}})
+func (req *Request) tribes(cursor string) (*pb.DiscoverResponse, *entity.Error) {
+	return query[*pb.DiscoverResponse](req, &pb.GatherDiscoveredRequest{Sought: &pb.DiscoverRequest{Cursor: cursor}})
 }
 
 func tribePath(id uint64) string { return Prefix + strconv.FormatUint(id, 10) }
 
-func (v *Visit) list() ([]byte, *entity.Error) {
-	found, err := v.tribes(v.After)
+func (req *Request) list() ([]byte, *entity.Error) {
+	found, err := req.tribes(req.After)
 	if err != nil {
 		return nil, err
 	}
-	p := &page{Language: v.Language, Style: StylePath, Title: v.Language.Say("Public tribes"), List: true, Canonical: v.Origin + Prefix + after(v.After)}
-	if v.Client {
+	p := &page{Language: req.Language, Style: StylePath, Title: req.Language.Say("Public tribes"), List: true, Canonical: req.Origin + Prefix + after(req.After)}
+	if req.Client {
 		p.Join = "/#/t/discover"
 	}
 	for _, t := range found.Found {
@@ -45,23 +45,23 @@ func (v *Visit) list() ([]byte, *entity.Error) {
 }
 
 // Sitemap returns the addresses of the list and of the tribes, as sitemaps.org describes it. Their pages lead to their posts.
-func (v *Visit) Sitemap() ([]byte, *entity.Error) {
+func (req *Request) Sitemap() ([]byte, *entity.Error) {
 	type url struct {
 		Address string `xml:"loc"`
 	}
-	all, cursor := []url{{v.Origin + Prefix}}, ""
+	all, cursor := []url{{req.Origin + Prefix}}, ""
 	for n := 0; n == 0 || n < sitemapPages && cursor != ""; n++ {
-		found, err := v.tribes(cursor)
+		found, err := req.tribes(cursor)
 		if err != nil {
 			return nil, err
 		}
 		for _, t := range found.Found {
-			all = append(all, url{v.Origin + tribePath(t.ConversationId)})
+			all = append(all, url{req.Origin + tribePath(t.ConversationId)})
 		}
 		cursor = found.Cursor
 	}
 	if cursor != "" {
-		all = append(all, url{v.Origin + Prefix + after(cursor)})
+		all = append(all, url{req.Origin + Prefix + after(cursor)})
 	}
 	body, _ := xml.Marshal(struct { // Strings can always be written.
 		XMLName xml.Name `xml:"http://www.sitemaps.org/schemas/sitemap/0.9 urlset"`

@@ -10,8 +10,8 @@ import (
 	"kith/geo"
 )
 
-// A date is one of a gathering. It has an area, and never an address or the people who come.
-type date struct {
+// A occurrence is one of a gathering. It has an area, and never an address or the people who come.
+type occurrence struct {
 	Path, Title, When, Weekday, Zone, Seats string
 	Starts, Ends                            time.Time
 	Area                                    *point
@@ -25,7 +25,7 @@ type point struct{ Latitude, Longitude string }
 
 func (p *point) String() string { return p.Latitude + ", " + p.Longitude }
 
-func middleOf(cell string) *point {
+func centerOf(cell string) *point {
 	area, ok := geo.Parse(cell)
 	if !ok {
 		return nil
@@ -34,29 +34,29 @@ func middleOf(cell string) *point {
 }
 
 // dates returns the next gatherings.
-func (v *Visit) dates() (all []*date, err *entity.Error) {
-	found, err := ask[*pb.ListGatheringsResponse](v, &pb.ListGatheringsRequest{ConversationId: v.Tribe, Limit: datesShown, Once: true})
+func (req *Request) dates() (all []*occurrence, err *entity.Error) {
+	found, err := query[*pb.ListGatheringsResponse](req, &pb.ListGatheringsRequest{ConversationId: req.Tribe, Limit: datesShown, Once: true})
 	for _, one := range found.GetGatherings() {
-		all = append(all, v.date(one))
+		all = append(all, req.date(one))
 	}
 	return all, err
 }
 
-func (v *Visit) gathering(p *post, seq uint64) *entity.Error {
-	found, err := ask[*pb.GetGatheringResponse](v, &pb.GetGatheringRequest{ConversationId: v.Tribe, Seq: seq})
+func (req *Request) gathering(p *post, seq uint64) *entity.Error {
+	found, err := query[*pb.GetGatheringResponse](req, &pb.GetGatheringRequest{ConversationId: req.Tribe, Seq: seq})
 	if err != nil {
 		return err
 	}
 	g := found.Gathering
-	p.Date, p.Title, p.words, p.Text = v.date(g), g.Title, g.Description, spans(&pb.Text{Text: g.Description})
+	p.Date, p.Title, p.words, p.Text = req.date(g), g.Title, g.Description, spans(&pb.Text{Text: g.Description})
 	return nil
 }
 
-func (v *Visit) date(g *pb.GatheringItem) *date {
-	zone, l := cmp.Or(entity.Zone(g.Zone), time.UTC), v.Language
-	d := &date{
-		Path: v.path(g.Seq), Title: g.Title, Zone: zone.String(), Starts: time.UnixMilli(g.StartsAt).In(zone), Ends: time.UnixMilli(g.EndsAt).In(zone),
-		Area: middleOf(g.Area), Cancelled: g.Cancelled, Repeats: g.Date < g.Dates, description: g.Description,
+func (req *Request) date(g *pb.GatheringItem) *occurrence {
+	zone, l := cmp.Or(entity.Zone(g.Zone), time.UTC), req.Language
+	d := &occurrence{
+		Path: req.path(g.Seq), Title: g.Title, Zone: zone.String(), Starts: time.UnixMilli(g.StartsAt).In(zone), Ends: time.UnixMilli(g.EndsAt).In(zone),
+		Area: centerOf(g.Area), Cancelled: g.Cancelled, Repeats: g.Date < g.Dates, description: g.Description,
 	}
 	until := d.Ends.Format("15:04")
 	if l.Day(d.Ends) != l.Day(d.Starts) {

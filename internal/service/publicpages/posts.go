@@ -18,30 +18,30 @@ type post struct {
 	Hue, Likes, Comments       int
 	Title                      string // of an album or a gathering
 	Text                       []span
-	Pictures                   []picture
+	Images                     []postImage
 	More                       int // items of an album that are not among the pictures
 	Link, Host                 string
 	Album                      bool
-	Date                       *date
+	Date                       *occurrence
 
 	words string
 }
 
-type picture struct {
+type postImage struct {
 	Small, Large, Caption string
 	Width, Height         uint32
-	Film                  bool // It is only the poster of one.
+	Video                 bool // It is only the poster of one.
 }
 
 // post returns what the web shows of a post. Of places, contacts, voice and documents that is nothing.
-func (v *Visit) post(item *pb.PostItem) (*post, *entity.Error) {
+func (req *Request) post(item *pb.PostItem) (*post, *entity.Error) {
 	content, at := item.Content, time.UnixMilli(item.At).UTC()
 	p := &post{
-		Path: v.path(item.Seq), At: at, Day: v.Language.Day(at), Likes: int(item.Likes), Comments: int(item.Comments),
+		Path: req.path(item.Seq), At: at, Day: req.Language.Day(at), Likes: int(item.Likes), Comments: int(item.Comments),
 		words: conversation.PlainText(content),
 	}
-	name := v.name(item.By)
-	p.Author, p.Named = cmp.Or(name, v.Language.Say("A member")), name != ""
+	name := req.name(item.By)
+	p.Author, p.Named = cmp.Or(name, req.Language.Say("A member")), name != ""
 	p.Initial, p.Hue = initial(p.Author), hue(p.Author)
 	text := cmp.Or(conversation.TextOf(content), &pb.Text{Text: p.words})
 	marked := func(as string) bool {
@@ -49,13 +49,13 @@ func (v *Visit) post(item *pb.PostItem) (*post, *entity.Error) {
 	}
 	switch {
 	case marked("album"):
-		return p, v.album(p, item.Seq)
+		return p, req.album(p, item.Seq)
 	case marked("gathering"):
-		return p, v.gathering(p, item.Seq)
+		return p, req.gathering(p, item.Seq)
 	}
 	p.Text = spans(text)
 	for _, one := range itemsOf(content) {
-		p.Pictures = v.appendPicture(p.Pictures, item.Seq, one, "")
+		p.Images = req.appendImage(p.Images, item.Seq, one, "")
 	}
 	if to := webAddress(cmp.Or(content.GetPost().GetLink(), content.GetLink()).GetUrl()); to != nil {
 		p.Link, p.Host = to.String(), to.Hostname()
@@ -64,19 +64,19 @@ func (v *Visit) post(item *pb.PostItem) (*post, *entity.Error) {
 }
 
 // name returns the name of an author who lets everybody be told what they have written, or "".
-func (v *Visit) name(userID string) string {
-	name, known := v.names[userID]
+func (req *Request) name(userID string) string {
+	name, known := req.names[userID]
 	if known || userID == "" {
 		return name
 	}
-	if may, _ := ask[*pb.MayNameResponse](v, &pb.MayNameRequest{UserId: userID}); may.GetYes() { // Without an answer they have no name.
-		card, _ := ask[*pb.CardResponse](v, &pb.CardRequest{UserId: userID})
+	if may, _ := query[*pb.MayNameResponse](req, &pb.MayNameRequest{UserId: userID}); may.GetYes() { // Without an answer they have no name.
+		card, _ := query[*pb.CardResponse](req, &pb.CardRequest{UserId: userID})
 		name = strings.TrimSpace(card.GetPerson().GetFirstName() + " " + card.GetPerson().GetLastName())
 	}
-	if v.names == nil {
-		v.names = map[string]string{}
+	if req.names == nil {
+		req.names = map[string]string{}
 	}
-	v.names[userID] = name
+	req.names[userID] = name
 	return name
 }
 
@@ -92,38 +92,38 @@ func itemsOf(c *pb.Content) []*pb.Album_Item {
 	return c.GetPost().GetItems()
 }
 
-// appendPicture leaves out what is not on this server: a page makes no browser call another one.
-func (v *Visit) appendPicture(all []picture, seq uint64, item *pb.Album_Item, caption string) []picture {
+// appendImage leaves out what is not on this server: a page makes no browser call another one.
+func (req *Request) appendImage(all []postImage, seq uint64, item *pb.Album_Item, caption string) []postImage {
 	image := cmp.Or(item.GetImage(), item.GetVideo().GetPoster())
 	if !conversation.IsFile(image.GetMedia().GetRef()) {
 		return all
 	}
-	path := v.file(seq, image)
-	return append(all, picture{Small: path + "?size=small", Large: path, Caption: caption, Width: image.Width, Height: image.Height, Film: item.GetVideo() != nil})
+	path := req.file(seq, image)
+	return append(all, postImage{Small: path + "?size=small", Large: path, Caption: caption, Width: image.Width, Height: image.Height, Video: item.GetVideo() != nil})
 }
 
-func (v *Visit) album(p *post, seq uint64) *entity.Error {
-	found, err := ask[*pb.GetAlbumResponse](v, &pb.GetAlbumRequest{ConversationId: v.Tribe, Seq: seq})
+func (req *Request) album(p *post, seq uint64) *entity.Error {
+	found, err := query[*pb.GetAlbumResponse](req, &pb.GetAlbumRequest{ConversationId: req.Tribe, Seq: seq})
 	if err != nil {
 		return err
 	}
 	p.Album, p.Title, p.words = true, found.Album.Title, ""
 	for _, one := range found.Album.Preview {
-		p.Pictures = v.appendPicture(p.Pictures, seq, one.Item, one.Caption)
+		p.Images = req.appendImage(p.Images, seq, one.Item, one.Caption)
 	}
-	p.More = int(found.Album.Items) - len(p.Pictures)
+	p.More = int(found.Album.Items) - len(p.Images)
 	return nil
 }
 
 // wholeAlbum replaces the preview of an album by a page of its items, and returns the address of the next.
-func (v *Visit) wholeAlbum(p *post) (next string, err *entity.Error) {
-	found, err := ask[*pb.AlbumItemsResponse](v, &pb.AlbumItemsRequest{ConversationId: v.Tribe, Seq: v.Seq, Cursor: v.After})
+func (req *Request) wholeAlbum(p *post) (next string, err *entity.Error) {
+	found, err := query[*pb.AlbumItemsResponse](req, &pb.AlbumItemsRequest{ConversationId: req.Tribe, Seq: req.Seq, Cursor: req.After})
 	if err != nil {
 		return "", err
 	}
-	p.Pictures, p.More = nil, 0
+	p.Images, p.More = nil, 0
 	for _, one := range found.Items {
-		p.Pictures = v.appendPicture(p.Pictures, v.Seq, one.Item, one.Caption)
+		p.Images = req.appendImage(p.Images, req.Seq, one.Item, one.Caption)
 	}
 	if found.Cursor != "" {
 		next = p.Path + after(found.Cursor)

@@ -45,9 +45,9 @@ var (
 	pages = template.Must(template.New("").Parse(markup))
 )
 
-// A Visit is a request for a page.
-type Visit struct {
-	Ask      func(req proto.Message) (proto.Message, *entity.Error) // runs a query as somebody who is not signed in
+// A Request is a request for a page.
+type Request struct {
+	Query    func(req proto.Message) (proto.Message, *entity.Error) // runs a query as somebody who is not signed in
 	Origin   string                                                 // such as "https://chat.example.com"
 	Client   bool                                                   // the web client is served there
 	Language *Language
@@ -61,16 +61,16 @@ type Visit struct {
 // A page is all that the template gets.
 type page struct {
 	*Language
-	Title, Summary, Canonical, Picture, Style string
-	Further                                   bool     // It is not the first page of a list.
-	Next, Join                                string   // addresses; empty: there is none
-	Single                                    bool     // It is the page of one post.
-	List                                      bool     // It is the list of tribes.
-	Tribes                                    []*tribe // of that list
-	Tribe                                     *tribe   // nil: it is that list, or there is no such page
-	Posts                                     []*post
-	Dates                                     []*date
-	Data                                      []object // for search engines
+	Title, Summary, Canonical, Image, Style string
+	Further                                 bool     // It is not the first page of a list.
+	Next, Join                              string   // addresses; empty: there is none
+	Single                                  bool     // It is the page of one post.
+	List                                    bool     // It is the list of tribes.
+	Tribes                                  []*tribe // of that list
+	Tribe                                   *tribe   // nil: it is that list, or there is no such page
+	Posts                                   []*post
+	Dates                                   []*occurrence
+	Data                                    []object // for search engines
 }
 
 type tribe struct {
@@ -81,36 +81,36 @@ type tribe struct {
 }
 
 // Page returns the page, or the refusal of a query.
-func (v *Visit) Page() ([]byte, *entity.Error) {
-	if v.Tribe == 0 {
-		return v.list()
+func (req *Request) Page() ([]byte, *entity.Error) {
+	if req.Tribe == 0 {
+		return req.list()
 	}
-	t, err := ask[*pb.GetTribeResponse](v, &pb.GetTribeRequest{ConversationId: v.Tribe})
+	t, err := query[*pb.GetTribeResponse](req, &pb.GetTribeRequest{ConversationId: req.Tribe})
 	if err != nil {
 		return nil, err
 	}
-	p := &page{Language: v.Language, Style: StylePath, Tribe: v.tribe(t), Single: v.Seq != 0, Further: v.After != ""}
-	p.Title, p.Summary, p.Picture, p.Canonical = t.Name, summary(t.Description), p.Tribe.Cover, v.Origin+v.path(v.Seq)+after(v.After)
-	if v.Client {
-		p.Join = "/#" + v.path(v.Seq)
+	p := &page{Language: req.Language, Style: StylePath, Tribe: req.tribe(t), Single: req.Seq != 0, Further: req.After != ""}
+	p.Title, p.Summary, p.Image, p.Canonical = t.Name, summary(t.Description), p.Tribe.Cover, req.Origin+req.path(req.Seq)+after(req.After)
+	if req.Client {
+		p.Join = "/#" + req.path(req.Seq)
 	}
 	if p.Single {
-		err = v.onePost(p)
+		err = req.onePost(p)
 	} else {
-		err = v.wall(p)
+		err = req.wall(p)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if p.Summary = cmp.Or(p.Summary, v.Language.Count("Members: %d", p.Tribe.Members)); p.Picture != "" {
-		p.Picture = v.Origin + p.Picture
+	if p.Summary = cmp.Or(p.Summary, req.Language.Count("Members: %d", p.Tribe.Members)); p.Image != "" {
+		p.Image = req.Origin + p.Image
 	}
-	p.Data = v.data(p)
+	p.Data = req.structuredData(p)
 	return render(p), nil
 }
 
-// Missing returns the page for everything that is not on the web, whatever the reason.
-func Missing(language *Language) []byte {
+// NotFoundPage returns the page for everything that is not on the web, whatever the reason.
+func NotFoundPage(language *Language) []byte {
 	return render(&page{Language: language, Style: StylePath, Title: language.Say("There is no such page")})
 }
 
@@ -122,58 +122,58 @@ func render(p *page) []byte {
 	return b.Bytes()
 }
 
-func ask[Resp proto.Message](v *Visit, req proto.Message) (Resp, *entity.Error) {
-	reply, err := v.Ask(req)
+func query[Resp proto.Message](v *Request, req proto.Message) (Resp, *entity.Error) {
+	reply, err := v.Query(req)
 	resp, _ := reply.(Resp)
 	return resp, err
 }
 
-func (v *Visit) tribe(t *pb.GetTribeResponse) *tribe {
+func (req *Request) tribe(t *pb.GetTribeResponse) *tribe {
 	shown := &tribe{
-		Name: t.Name, Initial: initial(t.Name), Path: v.path(0), Members: int(t.Members), Hue: hue(strconv.FormatUint(v.Tribe, 10)),
+		Name: t.Name, Initial: initial(t.Name), Path: req.path(0), Members: int(t.Members), Hue: hue(strconv.FormatUint(req.Tribe, 10)),
 		Description: spans(&pb.Text{Text: t.Description}), Tags: t.Tags,
 		Rules: strings.FieldsFunc(t.Rules, func(r rune) bool { return r == '\n' }),
 	}
 	if t.Cover != nil {
-		shown.Cover = v.file(0, t.Cover)
+		shown.Cover = req.file(0, t.Cover)
 	}
-	if at := middleOf(t.Home); at != nil {
+	if at := centerOf(t.Home); at != nil {
 		shown.Home = at.String()
 	}
 	return shown
 }
 
-func (v *Visit) wall(p *page) *entity.Error {
-	list, err := ask[*pb.ListPostsResponse](v, &pb.ListPostsRequest{ConversationId: v.Tribe, Cursor: v.After, Limit: postsPage})
+func (req *Request) wall(p *page) *entity.Error {
+	list, err := query[*pb.ListPostsResponse](req, &pb.ListPostsRequest{ConversationId: req.Tribe, Cursor: req.After, Limit: postsPage})
 	if err != nil {
 		return err
 	}
 	if list.Cursor != "" {
-		p.Next = v.path(0) + after(list.Cursor)
+		p.Next = req.path(0) + after(list.Cursor)
 	}
 	for _, item := range list.Posts {
-		switch one, err := v.post(item); {
+		switch one, err := req.post(item); {
 		case err == nil:
 			p.Posts = append(p.Posts, one)
 		case err.Code != entity.NotFound: // Otherwise it has just gone.
 			return err
 		}
 	}
-	p.Dates, err = v.dates()
+	p.Dates, err = req.dates()
 	return err
 }
 
-func (v *Visit) onePost(p *page) *entity.Error {
-	found, err := ask[*pb.GetPostResponse](v, &pb.GetPostRequest{ConversationId: v.Tribe, Seq: v.Seq})
+func (req *Request) onePost(p *page) *entity.Error {
+	found, err := query[*pb.GetPostResponse](req, &pb.GetPostRequest{ConversationId: req.Tribe, Seq: req.Seq})
 	if err != nil {
 		return err
 	}
-	one, err := v.post(found.Post)
+	one, err := req.post(found.Post)
 	if err != nil {
 		return err
 	}
 	if one.Album {
-		if p.Next, err = v.wholeAlbum(one); err != nil {
+		if p.Next, err = req.wholeAlbum(one); err != nil {
 			return err
 		}
 	}
@@ -182,22 +182,22 @@ func (v *Visit) onePost(p *page) *entity.Error {
 	if one.Date != nil {
 		p.Summary = summary(one.Date.When + ". " + one.words)
 	}
-	if len(one.Pictures) > 0 {
-		p.Picture = one.Pictures[0].Large
+	if len(one.Images) > 0 {
+		p.Image = one.Images[0].Large
 	}
 	return nil
 }
 
-func (v *Visit) path(seq uint64) string {
+func (req *Request) path(seq uint64) string {
 	if seq == 0 {
-		return tribePath(v.Tribe)
+		return tribePath(req.Tribe)
 	}
-	return fmt.Sprintf("%s%d/%d", Prefix, v.Tribe, seq)
+	return fmt.Sprintf("%s%d/%d", Prefix, req.Tribe, seq)
 }
 
 // file returns the path of a picture of a post or, without a seq, of the cover.
-func (v *Visit) file(seq uint64, picture *pb.Image) string {
-	return v.path(seq) + "/" + url.PathEscape(picture.GetMedia().GetRef())
+func (req *Request) file(seq uint64, picture *pb.Image) string {
+	return req.path(seq) + "/" + url.PathEscape(picture.GetMedia().GetRef())
 }
 
 func after(cursor string) string {

@@ -8,22 +8,22 @@ import (
 // An object is a thing of schema.org. The template encodes it as JSON that cannot end its element.
 type object map[string]any
 
-// data returns what search engines are told about a page.
-func (v *Visit) data(p *page) []object {
-	tribe := object{"@type": "Organization", "name": p.Tribe.Name, "url": v.Origin + p.Tribe.Path}
+// structuredData returns what search engines are told about a page.
+func (req *Request) structuredData(p *page) []object {
+	tribe := object{"@type": "Organization", "name": p.Tribe.Name, "url": req.Origin + p.Tribe.Path}
 	var all []object
 	switch {
 	case !p.Single:
 		all = append(all, object{"@type": "Organization", "name": p.Tribe.Name, "url": tribe["url"], "description": p.Summary})
 		for _, d := range p.Dates {
-			all = append(all, v.event(d, tribe))
+			all = append(all, req.event(d, tribe))
 		}
 	case p.Posts[0].Date != nil:
-		all = append(all, v.event(p.Posts[0].Date, tribe))
+		all = append(all, req.event(p.Posts[0].Date, tribe))
 	default:
 		one := p.Posts[0]
 		posting := object{
-			"@type": "SocialMediaPosting", "url": v.Origin + one.Path, "headline": cmp.Or(one.Title, p.Summary),
+			"@type": "SocialMediaPosting", "url": req.Origin + one.Path, "headline": cmp.Or(one.Title, p.Summary),
 			"datePublished": one.At.Format(time.RFC3339), "author": tribe,
 		}
 		if one.Named {
@@ -32,16 +32,16 @@ func (v *Visit) data(p *page) []object {
 		all = append(all, posting)
 	}
 	for _, thing := range all {
-		if thing["@context"] = "https://schema.org"; p.Picture != "" {
-			thing["image"] = p.Picture
+		if thing["@context"] = "https://schema.org"; p.Image != "" {
+			thing["image"] = p.Image
 		}
 	}
 	return all
 }
 
-func (v *Visit) event(d *date, organiser object) object {
+func (req *Request) event(d *occurrence, organiser object) object {
 	event := object{
-		"@type": "Event", "name": d.Title, "description": d.description, "url": v.Origin + d.Path, "organizer": organiser,
+		"@type": "Event", "name": d.Title, "description": d.description, "url": req.Origin + d.Path, "organizer": organiser,
 		"startDate": d.Starts.Format(time.RFC3339), "endDate": d.Ends.Format(time.RFC3339), "eventStatus": "https://schema.org/EventScheduled",
 	}
 	if d.Cancelled {
@@ -49,7 +49,7 @@ func (v *Visit) event(d *date, organiser object) object {
 	}
 	if at := d.Area; at != nil {
 		event["location"] = object{
-			"@type": "Place", "name": v.Language.Say("Around") + " " + at.String(),
+			"@type": "Place", "name": req.Language.Say("Around") + " " + at.String(),
 			"geo": object{"@type": "GeoCoordinates", "latitude": at.Latitude, "longitude": at.Longitude},
 		}
 	}

@@ -28,9 +28,9 @@ type Language struct {
 
 // Languages are those of the pages. The first is the default.
 var Languages = []*Language{
-	{"en", legal.Words("en"), "English", "2 January 2006", strings.Fields("Sun Mon Tue Wed Thu Fri Sat")},
-	{"ru", legal.Words("ru"), "Русский", "02.01.2006", strings.Fields("Вс Пн Вт Ср Чт Пт Сб")},
-	{"zh", legal.Words("zh"), "中文", "2006年1月2日", strings.Fields("周日 周一 周二 周三 周四 周五 周六")},
+	{"en", legal.Translator("en"), "English", "2 January 2006", strings.Fields("Sun Mon Tue Wed Thu Fri Sat")},
+	{"ru", legal.Translator("ru"), "Русский", "02.01.2006", strings.Fields("Вс Пн Вт Ср Чт Пт Сб")},
+	{"zh", legal.Translator("zh"), "中文", "2006年1月2日", strings.Fields("周日 周一 周二 周三 周四 周五 周六")},
 }
 
 // Count translates a text with a number.

@@ -7,7 +7,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestATextHasOnlySoManyLinksAndAllItsWords(t *testing.T) {
+func TestSpans_LimitLinksAndKeepText(t *testing.T) {
 	marked := &pb.Text{Text: strings.Repeat("a http://b ", 300)}
 	for i := range uint32(300) {
 		marked.Entities = append(marked.Entities, &pb.TextEntity{Type: "link", Offset: 11 * i, Length: 1, Value: "https://c"})

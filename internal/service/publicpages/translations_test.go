@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestEachWordIsTranslated(t *testing.T) {
+func TestTranslations_AreComplete(t *testing.T) {
 	for _, file := range []string{"page.html", "processors.html", "publicpages.go", "list.go", "posts.go", "meetups.go", "structured_data.go"} {
 		source, err := os.ReadFile(file)
 		if err != nil {

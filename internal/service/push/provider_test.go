@@ -194,7 +194,7 @@ func TestEachPhraseIsTranslated(t *testing.T) {
 		}
 		for _, language := range []string{"ru", "zh"} {
 			for _, found := range all {
-				if legal.Words(language)(found[1]) == found[1] {
+				if legal.Translator(language)(found[1]) == found[1] {
 					t.Errorf("internal/legal/words/%s.txt needs a line: %s = …", language, found[1])
 				}
 			}

@@ -94,7 +94,7 @@ type tenant struct {
 func New(deps Deps) (*Worker, error) {
 	w := &Worker{
 		deps: deps, net: newHTTPClient(deps), byName: map[string]*tenant{}, attemptTimeout: attemptTimeout,
-		translators: map[string]func(string) string{"ru": legal.Words("ru"), "zh": legal.Words("zh")},
+		translators: map[string]func(string) string{"ru": legal.Translator("ru"), "zh": legal.Translator("zh")},
 		sentType:    numberOf(&pb.MessageSent{}), givenUpType: numberOf(&pb.PushGivenUp{}),
 		inFlight: make(semaphore, maxInFlight), ready: make(chan *eventQueue, entity.MaxConcurrentEvents),
 		queues: map[entity.Ref]*eventQueue{}, senders: map[deviceKey]*sender{}, pools: map[poolKey]*providerPool{},

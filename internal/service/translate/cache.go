@@ -33,15 +33,15 @@ type cache struct {
 	secret entity.Secret // of this process
 
 	mu      sync.Mutex // guards the fields below
-	entries map[name]*entry
-	order   []name // the oldest first
+	entries map[entryID]*entry
+	order   []entryID // the oldest first
 	bytes   int
 }
 
 // A key opens an entry, and its hash is the name of the entry.
 type (
-	key  [sha256.Size]byte
-	name [sha256.Size]byte
+	key     [sha256.Size]byte
+	entryID [sha256.Size]byte
 )
 
 type entry struct {
@@ -52,7 +52,7 @@ type entry struct {
 }
 
 func newCache() *cache {
-	c := &cache{entries: map[name]*entry{}}
+	c := &cache{entries: map[entryID]*entry{}}
 	_, _ = rand.Read(c.secret[:]) // It never fails.
 	return c
 }
@@ -63,9 +63,9 @@ func (c *cache) key(t entity.Tenant, original []byte, scope string) key {
 	return sha256.Sum256([]byte(c.secret.HashedName(t, "translation", string(sum[:]), scope)))
 }
 
-func (k key) name() name { return sha256.Sum256(k[:]) }
+func (k key) name() entryID { return sha256.Sum256(k[:]) }
 
-func (k key) box() cipher.AEAD {
+func (k key) aead() cipher.AEAD {
 	block, _ := aes.NewCipher(k[:])               // The length is right.
 	box, _ := cipher.NewGCMWithRandomNonce(block) // The block is AES.
 	return box
@@ -79,12 +79,12 @@ func (c *cache) get(k key, now time.Time) (result, bool) {
 	if e == nil {
 		return result{}, false
 	}
-	text, err := k.box().Open(nil, nil, e.sealed, nil)
+	text, err := k.aead().Open(nil, nil, e.sealed, nil)
 	return result{string(text), e.from, e.took}, err == nil
 }
 
 func (c *cache) put(k key, r result, now time.Time) {
-	n, e := k.name(), &entry{k.box().Seal(nil, nil, []byte(r.text), nil), r.from, r.took, now.Add(cacheLife)}
+	n, e := k.name(), &entry{k.aead().Seal(nil, nil, []byte(r.text), nil), r.from, r.took, now.Add(cacheLife)}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.entries[n] == nil {

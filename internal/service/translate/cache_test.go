@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-func TestAResultOpensOnlyWithItsOriginalAndForADay(t *testing.T) {
+func TestCache_NeedsOriginalAndExpires(t *testing.T) {
 	c, now := newCache(), time.Now()
 	k := c.key(1, []byte("hola"), "here")
 	c.put(k, result{text: "hello"}, now)
 	for n, e := range c.entries {
-		if _, err := key(n).box().Open(nil, nil, e.sealed, nil); err == nil || bytes.Contains(e.sealed, []byte("hello")) {
+		if _, err := key(n).aead().Open(nil, nil, e.sealed, nil); err == nil || bytes.Contains(e.sealed, []byte("hello")) {
 			t.Error("the cache can be read without the original")
 		}
 	}
@@ -30,7 +30,7 @@ func TestAResultOpensOnlyWithItsOriginalAndForADay(t *testing.T) {
 	}
 }
 
-func TestTheCacheIsBounded(t *testing.T) {
+func TestCache_IsBounded(t *testing.T) {
 	c, now, text := newCache(), time.Now(), strings.Repeat("a", 1<<20)
 	for i := range 40 {
 		c.put(c.key(1, nil, strconv.Itoa(i)), result{text: text}, now)

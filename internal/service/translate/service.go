@@ -47,15 +47,15 @@ const (
 type Deps struct {
 	Registry *entity.Registry
 	Node     invoke.Submitter
-	Depot    *files.Service
+	Files    *files.Service
 	Register func(entity.Tenant) processors.Register
 	Reviewer func(tenant string) *moderation.Reviewer
 	Steady   func() time.Time
 	Log      *slog.Logger
 }
 
-// A Desk answers the methods of the service Translations. It is safe for concurrent use.
-type Desk struct {
+// A Service answers the methods of the service Translations. It is safe for concurrent use.
+type Service struct {
 	Deps
 	tenants map[entity.Tenant]*tenant // does not change
 	cache   *cache
@@ -68,25 +68,25 @@ type tenant struct {
 	Tenant
 	translator                translator  // nil: there is none
 	transcriber               *llm.Client // nil: there is none
-	translating, transcribing outside
-	languages                 listing
+	translating, transcribing provider
+	languages                 languageCache
 
-	mu     sync.Mutex // guards the fields below
-	visits map[uint64]int
-	all    int
+	mu       sync.Mutex // guards the fields below
+	requests map[uint64]int
+	all      int
 }
 
-// An outside is another server.
-type outside struct {
+// An provider is another server.
+type provider struct {
 	name    string
 	timeout time.Duration
-	turns   chan struct{}
+	slots   chan struct{}
 	down    atomic.Bool
 }
 
 // New reads the keys of the tenants. It makes no request.
-func New(deps Deps, tenants map[entity.Tenant]Tenant) (*Desk, error) {
-	d := &Desk{Deps: deps, tenants: map[entity.Tenant]*tenant{}, cache: newCache()}
+func New(deps Deps, tenants map[entity.Tenant]Tenant) (*Service, error) {
+	d := &Service{Deps: deps, tenants: map[entity.Tenant]*tenant{}, cache: newCache()}
 	for number, t := range tenants {
 		opened, err := t.open()
 		if err != nil {
@@ -100,9 +100,9 @@ func New(deps Deps, tenants map[entity.Tenant]Tenant) (*Desk, error) {
 
 func (t Tenant) open() (_ *tenant, err error) {
 	opened := &tenant{
-		Tenant: t, visits: map[uint64]int{},
-		translating:  outside{name: "the translator", timeout: cmp.Or(t.Translator.Timeout, translationTime), turns: make(chan struct{}, maxTranslating)},
-		transcribing: outside{name: "the transcriber", timeout: cmp.Or(t.Transcriber.Timeout, maxTime), turns: make(chan struct{}, maxTranscribing)},
+		Tenant: t, requests: map[uint64]int{},
+		translating:  provider{name: "the translator", timeout: cmp.Or(t.Translator.Timeout, translationTime), slots: make(chan struct{}, maxTranslating)},
+		transcribing: provider{name: "the transcriber", timeout: cmp.Or(t.Transcriber.Timeout, maxTime), slots: make(chan struct{}, maxTranscribing)},
 	}
 	if t.Translator.URL != "" {
 		if opened.translator, err = t.Translator.open(); err != nil {
@@ -118,9 +118,9 @@ func (t Tenant) open() (_ *tenant, err error) {
 }
 
 // Stop ends the requests in progress.
-func (d *Desk) Stop() {
-	d.stop()
-	for _, t := range d.tenants {
+func (s *Service) Stop() {
+	s.stop()
+	for _, t := range s.tenants {
 		if t.translator != nil {
 			t.translator.Close()
 		}
@@ -130,9 +130,9 @@ func (d *Desk) Stop() {
 	}
 }
 
-// A visit is one request.
-type visit struct {
-	*Desk
+// A request is one request.
+type request struct {
+	*Service
 	*tenant
 	caller  entity.Caller
 	allowed func() error // fails once the device was signed out, or the key revoked
@@ -142,8 +142,8 @@ type visit struct {
 }
 
 // Answer implements httpapi.Handler.
-func (d *Desk) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
-	v := &visit{Desk: d, tenant: d.tenants[from.Caller.Tenant], caller: from.Caller, allowed: from.Allowed}
+func (s *Service) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Message, error) {
+	v := &request{Service: s, tenant: s.tenants[from.Caller.Tenant], caller: from.Caller, allowed: from.Allowed}
 	if req, ok := req.(*pb.TranslationOfferRequest); ok {
 		return v.offer(req), nil
 	}
@@ -165,7 +165,7 @@ func (d *Desk) Answer(from *httpapi.RequestInfo, req proto.Message) (proto.Messa
 	return nil, fmt.Errorf("nothing answers a %T", req)
 }
 
-func (v *visit) offer(req *pb.TranslationOfferRequest) *pb.TranslationOfferResponse {
+func (v *request) offer(req *pb.TranslationOfferRequest) *pb.TranslationOfferResponse {
 	list := v.Register(v.caller.Tenant).List(req.Language)
 	resp := &pb.TranslationOfferResponse{Path: list.Path}
 	for _, p := range list.Processors {
@@ -181,21 +181,21 @@ func (v *visit) offer(req *pb.TranslationOfferRequest) *pb.TranslationOfferRespo
 }
 
 // count counts a request that begins or ends, unless there would be too many.
-func (v *visit) count(change int) bool {
+func (v *request) count(change int) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	own := v.visits[v.caller.Number] + change
+	own := v.requests[v.caller.Number] + change
 	if own > maxOwn || v.all+change > maxVisits {
 		return false
 	}
-	if v.visits[v.caller.Number], v.all = own, v.all+change; own == 0 {
-		delete(v.visits, v.caller.Number)
+	if v.requests[v.caller.Number], v.all = own, v.all+change; own == 0 {
+		delete(v.requests, v.caller.Number)
 	}
 	return true
 }
 
 // read returns the message, if the caller may have it sent away now.
-func (v *visit) read() (*pb.OriginalResponse, error) {
+func (v *request) read() (*pb.OriginalResponse, error) {
 	if err := v.allowed(); err != nil {
 		return nil, err
 	}
@@ -207,8 +207,8 @@ func (v *visit) read() (*pb.OriginalResponse, error) {
 	return call[*pb.OriginalResponse](v, v.place)
 }
 
-// still returns an error unless read would return the same as before.
-func (v *visit) still(was *pb.OriginalResponse) error {
+// recheck returns an error unless read would return the same as before.
+func (v *request) recheck(was *pb.OriginalResponse) error {
 	is, err := v.read()
 	if err == nil && !proto.Equal(is, was) {
 		return entity.Errorf(entity.Conflict, "the message was edited meanwhile; ask again")
@@ -220,10 +220,10 @@ func (v *visit) still(was *pb.OriginalResponse) error {
 var errForbidden = entity.Errorf(entity.Invalid, "the rules of this server do not let a machine pass on this text")
 
 // forbids reports whether the tenant's rules keep a text from leaving, or from being shown. It sends nothing anywhere.
-func (v *visit) forbids(text string) bool { return v.Reviewer(v.Name).Forbids(text, v.strict) }
+func (v *request) forbids(text string) bool { return v.Reviewer(v.Name).Forbids(text, v.strict) }
 
 // scope returns what makes a result that of this message, and with own that of this reader.
-func (v *visit) scope(language string, own bool) string {
+func (v *request) scope(language string, own bool) string {
 	var reader uint64
 	if own {
 		reader = v.caller.Number
@@ -232,42 +232,42 @@ func (v *visit) scope(language string, own bool) string {
 }
 
 // spend takes an amount from the caller's quota.
-func (v *visit) spend(amount int) error {
+func (v *request) spend(amount int) error {
 	_, err := call[*pb.SpendTranslationResponse](v, &pb.SpendTranslationRequest{Voice: v.voice, Amount: uint32(amount)})
 	return err
 }
 
-// paid spends an amount, and gives it back if the other server is out of order. An answer that is endless or late, or
+// withQuota spends an amount, and gives it back if the other server is out of order. An answer that is endless or late, or
 // that refuses this message, has cost the operator something, and a sender can provoke it.
-func (v *visit) paid(amount int, do func() error) error {
+func (v *request) withQuota(amount int, do func() error) error {
 	if err := v.spend(amount); err != nil {
 		return err
 	}
 	err := do()
-	if _, free := errors.AsType[unspent](err); free {
+	if _, free := errors.AsType[refundableError](err); free {
 		_, _ = call[*pb.SpendTranslationResponse](v, &pb.SpendTranslationRequest{Voice: v.voice, Amount: uint32(amount), Back: true}) // At worst it stays spent.
 	}
 	return err
 }
 
-// unspent is the error of a request for which nobody has worked.
-type unspent struct{ error }
+// refundableError is the error of a request for which nobody has worked.
+type refundableError struct{ error }
 
-func (u unspent) Unwrap() error { return u.error }
+func (e refundableError) Unwrap() error { return e.error }
 
-// turn waits until another server can take a request.
-func (v *visit) turn(o *outside) (end func(), err error) {
+// acquireSlot waits until another server can take a request.
+func (v *request) acquireSlot(o *provider) (end func(), err error) {
 	select {
-	case o.turns <- struct{}{}:
-		return func() { <-o.turns }, nil
+	case o.slots <- struct{}{}:
+		return func() { <-o.slots }, nil
 	case <-time.After(turnTime):
 	case <-v.ctx.Done():
 	}
-	return nil, unspent{entity.Errorf(entity.Overloaded, "%s is busy; try again in a moment", o.name)}
+	return nil, refundableError{entity.Errorf(entity.Overloaded, "%s is busy; try again in a moment", o.name)}
 }
 
-// reach calls another server. People are told only that it has failed, and the log says how, once.
-func (v *visit) reach(o *outside, do func(context.Context) error) error {
+// callProvider calls another server. People are told only that it has failed, and the log says how, once.
+func (v *request) callProvider(o *provider, do func(context.Context) error) error {
 	ctx, cancel := context.WithTimeoutCause(v.ctx, o.timeout, llm.ErrTooLong)
 	defer cancel()
 	err := do(ctx)
@@ -283,23 +283,23 @@ func (v *visit) reach(o *outside, do func(context.Context) error) error {
 		v.Log.Warn("a server for translations or transcripts fails", "tenant", v.Name, "server", o.name, "error", err)
 	}
 	failed := entity.Errorf(entity.Overloaded, "%s does not answer; try again later", o.name)
-	switch f, ok := errors.AsType[*llm.Failure](err); {
+	switch f, ok := errors.AsType[*llm.ProviderError](err); {
 	case !ok || f.Status == http.StatusOK:
 		return failed
 	case f.Status == http.StatusBadRequest, f.Status == http.StatusRequestEntityTooLarge, f.Status == http.StatusUnprocessableEntity:
 		return useless // A sender can provoke these from a filter, and must not stop the translation of a whole chat.
 	}
-	return unspent{failed}
+	return refundableError{failed}
 }
 
-func call[Resp proto.Message](v *visit, req proto.Message) (Resp, error) {
+func call[Resp proto.Message](v *request, req proto.Message) (Resp, error) {
 	ctx, cancel := context.WithTimeoutCause(context.Background(), callTime, entity.Errorf(entity.Overloaded, "there was no answer in time; try again"))
 	defer cancel()
 	return invoke.Call[Resp](ctx, v.Node, v.Registry, v.caller, req)
 }
 
-// plain returns a text without what could steer a terminal or turn the text around it.
-func plain(text string) string {
+// stripControls returns a text without what could steer a terminal or turn the text around it.
+func stripControls(text string) string {
 	return strings.TrimSpace(strings.Map(func(r rune) rune {
 		if (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r)) && !slices.Contains([]rune("\n\t"), r) {
 			return -1

@@ -32,7 +32,7 @@ type recording struct {
 
 var errTooLong = entity.Errorf(entity.TooLarge, "a voice message of more than five minutes or 10 MB cannot be transcribed")
 
-func (v *visit) transcribe() (*pb.TranscribeResponse, error) {
+func (v *request) transcribe() (*pb.TranscribeResponse, error) {
 	if v.transcriber == nil {
 		return nil, entity.Errorf(entity.Unsupported, "this server does not transcribe")
 	}
@@ -45,7 +45,7 @@ func (v *visit) transcribe() (*pb.TranscribeResponse, error) {
 	case time.Duration(original.DurationMs)*time.Millisecond > maxVoice+overrun:
 		return nil, errTooLong
 	}
-	end, err := v.turn(&v.transcribing) // First, because the turns also bound the memory.
+	end, err := v.acquireSlot(&v.transcribing) // First, because the turns also bound the memory.
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func (v *visit) transcribe() (*pb.TranscribeResponse, error) {
 	if err := v.spend(leastSeconds); err != nil {
 		return nil, err
 	}
-	sound, err := v.listen(original.Voice)
+	sound, err := v.loadRecording(original.Voice)
 	if err != nil {
 		return nil, err
 	}
@@ -61,16 +61,16 @@ func (v *visit) transcribe() (*pb.TranscribeResponse, error) {
 	r, known := v.cache.get(own, v.Steady())
 	if !known {
 		seconds := int(min(sound.Length, maxVoice).Round(time.Second) / time.Second)
-		err = v.paid(max(seconds-leastSeconds, 0), func() (err error) {
-			if err := v.still(original); err != nil {
-				return unspent{err}
+		err = v.withQuota(max(seconds-leastSeconds, 0), func() (err error) {
+			if err := v.recheck(original); err != nil {
+				return refundableError{err}
 			}
-			r.text, err = v.hear(recording{sound})
+			r.text, err = v.callTranscriber(recording{sound})
 			return err
 		})
 	}
 	if err == nil {
-		err = v.still(original)
+		err = v.recheck(original)
 	}
 	if err == nil && v.forbids(r.text) {
 		err = errForbidden
@@ -82,9 +82,9 @@ func (v *visit) transcribe() (*pb.TranscribeResponse, error) {
 	return &pb.TranscribeResponse{Text: r.text}, nil
 }
 
-// listen fetches the sound as the caller would, and takes its tags away.
-func (v *visit) listen(ref string) (none media.Speech, err error) {
-	f, err := v.Depot.Find(v.caller, &pb.FilePlace{Ref: ref, ConversationId: v.place.ConversationId, Seq: v.place.Seq}, files.Original)
+// loadRecording fetches the sound as the caller would, and takes its tags away.
+func (v *request) loadRecording(ref string) (none media.Speech, err error) {
+	f, err := v.Files.Find(v.caller, &pb.FilePlace{Ref: ref, ConversationId: v.place.ConversationId, Seq: v.place.Seq}, files.Original)
 	if err != nil {
 		return none, err
 	}
@@ -110,13 +110,13 @@ func (v *visit) listen(ref string) (none media.Speech, err error) {
 	return sound, nil
 }
 
-func (v *visit) hear(r recording) (text string, err error) {
+func (v *request) callTranscriber(r recording) (text string, err error) {
 	if err := processors.Transcriber.Admit(r); err != nil {
 		return "", err
 	}
-	err = v.reach(&v.transcribing, func(ctx context.Context) (err error) {
-		text, err = v.transcriber.Transcribe(ctx, llm.Audio{Data: r.Sound.Data, Name: "voice." + r.Sound.Ending, Type: r.Sound.Mime})
+	err = v.callProvider(&v.transcribing, func(ctx context.Context) (err error) {
+		text, err = v.transcriber.Transcribe(ctx, llm.Audio{Data: r.Sound.Data, Name: "voice." + r.Sound.Extension, Type: r.Sound.Mime})
 		return err
 	})
-	return plain(text), err
+	return stripControls(text), err
 }

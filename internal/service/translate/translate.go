@@ -30,18 +30,18 @@ const (
 	listTime = 5 * time.Second
 )
 
-// A question is all that a translator gets.
-type question struct {
+// A translationInput is all that a translator gets.
+type translationInput struct {
 	Text     string `json:"text"`
 	Language string `json:"language"`
 }
 
-func (q question) mostBytes() int { return growth*len(q.Text) + spareBytes }
+func (i translationInput) maxResultBytes() int { return growth*len(i.Text) + spareBytes }
 
 // A translator speaks one protocol. An *entity.Error is for the person; no other has anything that the server has sent.
 type translator interface {
 	targets(ctx context.Context) ([]string, error)
-	translate(ctx context.Context, q question) (result, error)
+	translate(ctx context.Context, q translationInput) (result, error)
 	Close()
 }
 
@@ -58,7 +58,7 @@ func (t Translator) open() (translator, error) {
 	return model{client}, nil
 }
 
-func (v *visit) translate(language string) (*pb.TranslateResponse, error) {
+func (v *request) translate(language string) (*pb.TranslateResponse, error) {
 	if v.translator == nil {
 		return nil, entity.Errorf(entity.Unsupported, "this server does not translate")
 	}
@@ -83,15 +83,15 @@ func (v *visit) translate(language string) (*pb.TranslateResponse, error) {
 	own := v.cache.key(v.caller.Tenant, []byte(original.Text), v.scope(language, true))
 	r, known := v.cache.get(own, v.Steady())
 	if !known {
-		err := v.paid(max(chars, leastChars), func() (err error) {
-			r, err = v.shared(original, language)
+		err := v.withQuota(max(chars, leastChars), func() (err error) {
+			r, err = v.sharedTranslation(original, language)
 			return err
 		})
 		if err == nil {
 			err = v.review(original, r.text)
 		}
 		if err == nil {
-			err = v.still(original)
+			err = v.recheck(original)
 		}
 		if err != nil {
 			return nil, err
@@ -103,20 +103,20 @@ func (v *visit) translate(language string) (*pb.TranslateResponse, error) {
 
 // review fails unless a translation may be shown. A message can talk a model into writing anything, so what that has written
 // passes the remote reviewers, too. Other translators only translate, and their texts go nowhere else.
-func (v *visit) review(original *pb.OriginalResponse, text string) error {
+func (v *request) review(original *pb.OriginalResponse, text string) error {
 	if _, generated := v.translator.(model); !generated {
 		if v.forbids(text) {
 			return errForbidden
 		}
 		return nil
 	}
-	still := func() error { return v.still(original) }
+	still := func() error { return v.recheck(original) }
 	if err := still(); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(v.ctx, v.translating.timeout)
 	defer cancel()
-	verdict, err := v.Reviewer(v.Name).While(still).WholeAnswer(ctx, text, v.strict)
+	verdict, err := v.Reviewer(v.Name).WithPrecondition(still).WholeAnswer(ctx, text, v.strict)
 	switch _, ours := errors.AsType[*entity.Error](err); {
 	case verdict.Blocked:
 		return errForbidden
@@ -133,26 +133,26 @@ type flight struct {
 	err error
 }
 
-// shared returns the translation that all readers of a message get. It takes each of them as long as it took the first, or
+// sharedTranslation returns the translation that all readers of a message get. It takes each of them as long as it took the first, or
 // an author could tell that their message has been read. The same text in another message is translated again: otherwise
 // anybody could write a guess to themselves, and learn from the result whether somebody else has said it.
 //
 // Everybody waits for a turn, for the same reason, but only the first keeps it.
-func (v *visit) shared(original *pb.OriginalResponse, language string) (result, error) {
-	end, err := v.turn(&v.translating)
+func (v *request) sharedTranslation(original *pb.OriginalResponse, language string) (result, error) {
+	end, err := v.acquireSlot(&v.translating)
 	if err != nil {
 		return result{}, err
 	}
 	end = sync.OnceFunc(end)
 	defer end()
-	if err := v.still(original); err != nil {
-		return result{}, unspent{err}
+	if err := v.recheck(original); err != nil {
+		return result{}, refundableError{err}
 	}
 	k, began := v.cache.key(v.caller.Tenant, []byte(original.Text), v.scope(language, false)), v.Steady()
 	first, joined := v.flights.LoadOrStore(k.name(), &flight{done: make(chan struct{})})
 	f := first.(*flight)
 	if !joined {
-		v.fly(f, k, question{original.Text, language}, began)
+		v.runFlight(f, k, translationInput{original.Text, language}, began)
 	}
 	end()
 	<-f.done
@@ -163,8 +163,8 @@ func (v *visit) shared(original *pb.OriginalResponse, language string) (result, 
 	return f.result, f.err
 }
 
-// fly gives a flight its result, from the cache or from the translator.
-func (v *visit) fly(f *flight, k key, q question, began time.Time) {
+// runFlight gives a flight its result, from the cache or from the translator.
+func (v *request) runFlight(f *flight, k key, q translationInput, began time.Time) {
 	defer close(f.done)
 	defer v.flights.Delete(k.name())
 	var known bool
@@ -172,23 +172,23 @@ func (v *visit) fly(f *flight, k key, q question, began time.Time) {
 		return
 	}
 	f.err = errors.New("the translation has broken off") // It stays after a panic.
-	f.result, f.err = v.ask(q)
+	f.result, f.err = v.callTranslator(q)
 	if f.took = v.Steady().Sub(began); f.err == nil {
 		v.cache.put(k, f.result, v.Steady())
 	}
 }
 
-func (v *visit) ask(q question) (r result, err error) {
+func (v *request) callTranslator(q translationInput) (r result, err error) {
 	if err := processors.Translator.Admit(q); err != nil {
 		return r, err
 	}
-	err = v.reach(&v.translating, func(ctx context.Context) (err error) {
-		if r, err = v.translator.translate(ctx, q); err == nil && (len(r.text) > q.mostBytes() || plain(r.text) == "") {
+	err = v.callProvider(&v.translating, func(ctx context.Context) (err error) {
+		if r, err = v.translator.translate(ctx, q); err == nil && (len(r.text) > q.maxResultBytes() || stripControls(r.text) == "") {
 			return llm.ErrTooLarge
 		}
 		return err
 	})
-	if r.text = plain(r.text); r.text == plain(q.Text) {
+	if r.text = stripControls(r.text); r.text == stripControls(q.Text) {
 		r.text = ""
 	}
 	if !isLanguage(r.from) {
@@ -197,8 +197,8 @@ func (v *visit) ask(q question) (r result, err error) {
 	return r, err
 }
 
-// A listing has the languages that a translator has named.
-type listing struct {
+// A languageCache has the languages that a translator has named.
+type languageCache struct {
 	sync.Mutex // guards the fields below, also while the translator is asked
 	codes      []string
 	err        error
@@ -206,7 +206,7 @@ type listing struct {
 }
 
 // targets returns the languages that people can choose. An old list is used while there is no new one.
-func (v *visit) targets() ([]string, error) {
+func (v *request) targets() ([]string, error) {
 	if len(v.Translator.Languages) > 0 {
 		return v.Translator.Languages, nil
 	}
@@ -214,7 +214,7 @@ func (v *visit) targets() ([]string, error) {
 	l.Lock()
 	defer l.Unlock()
 	if now := v.Steady(); now.After(l.until) {
-		l.err = v.reach(&v.translating, func(ctx context.Context) error {
+		l.err = v.callProvider(&v.translating, func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeoutCause(ctx, listTime, llm.ErrSilent)
 			defer cancel()
 			codes, err := v.translator.targets(ctx)

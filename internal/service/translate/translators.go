@@ -30,13 +30,13 @@ func (model) targets(context.Context) ([]string, error) {
 	return strings.Fields("ar bn de en es fa fr hi id it ja ko nl pl pt ru tr uk vi zh"), nil
 }
 
-func (m model) translate(ctx context.Context, q question) (result, error) {
+func (m model) translate(ctx context.Context, q translationInput) (result, error) {
 	var text strings.Builder
 	done, err := m.Chat(ctx, llm.Request{Messages: []llm.Message{
 		{Role: "system", Content: fmt.Sprintf(instructions, display.English.Tags().Name(language.Make(q.Language)))},
 		{Role: "user", Content: q.Text},
 	}}, func(piece string) error {
-		if text.WriteString(piece); text.Len() > q.mostBytes() {
+		if text.WriteString(piece); text.Len() > q.maxResultBytes() {
 			return llm.ErrTooLarge
 		}
 		return nil
@@ -52,14 +52,14 @@ type libre struct{ *llm.Client }
 
 func (l libre) targets(ctx context.Context) (codes []string, err error) {
 	var all []struct{ Code string }
-	err = l.Form(ctx, "/languages", nil, &all)
+	err = l.PostForm(ctx, "/languages", nil, &all)
 	for _, one := range all {
 		codes = append(codes, one.Code)
 	}
 	return codes, err
 }
 
-func (l libre) translate(ctx context.Context, q question) (result, error) {
+func (l libre) translate(ctx context.Context, q translationInput) (result, error) {
 	form := url.Values{"q": {q.Text}, "source": {"auto"}, "target": {q.Language}, "format": {"text"}}
 	if key := l.Key(); key != "" {
 		form.Set("api_key", key)
@@ -68,7 +68,7 @@ func (l libre) translate(ctx context.Context, q question) (result, error) {
 		TranslatedText   string
 		DetectedLanguage struct{ Language string }
 	}
-	err := l.Form(ctx, "/translate", form, &reply)
+	err := l.PostForm(ctx, "/translate", form, &reply)
 	return result{text: reply.TranslatedText, from: reply.DetectedLanguage.Language}, err
 }
 
@@ -87,8 +87,8 @@ type pair struct {
 // maxGuesses bounds the languages that are tried for a text whose language the server cannot tell.
 const maxGuesses = 6
 
-// usual returns the code that browsers have for one of Apertium's, or "" for a variant such as "eng_US".
-func usual(code string) string {
+// browserCode returns the code that browsers have for one of Apertium's, or "" for a variant such as "eng_US".
+func browserCode(code string) string {
 	base, err := language.ParseBase(code)
 	if err != nil {
 		return ""
@@ -98,29 +98,29 @@ func usual(code string) string {
 
 func (a *apertium) targets(ctx context.Context) (codes []string, err error) {
 	var reply struct{ ResponseData []pair }
-	if err := a.Form(ctx, "/listPairs", nil, &reply); err != nil {
+	if err := a.PostForm(ctx, "/listPairs", nil, &reply); err != nil {
 		return nil, err
 	}
-	pairs := slices.DeleteFunc(reply.ResponseData, func(p pair) bool { return usual(p.From) == "" || usual(p.To) == "" })
+	pairs := slices.DeleteFunc(reply.ResponseData, func(p pair) bool { return browserCode(p.From) == "" || browserCode(p.To) == "" })
 	a.known.Store(&pairs)
 	for _, p := range pairs {
-		codes = append(codes, usual(p.To))
+		codes = append(codes, browserCode(p.To))
 	}
 	return codes, nil
 }
 
-func (a *apertium) translate(ctx context.Context, q question) (result, error) {
+func (a *apertium) translate(ctx context.Context, q translationInput) (result, error) {
 	if a.known.Load() == nil {
 		if _, err := a.targets(ctx); err != nil {
 			return result{}, err
 		}
 	}
 	p, err := a.source(ctx, q)
-	if err != nil || usual(p.From) == q.Language {
+	if err != nil || browserCode(p.From) == q.Language {
 		return result{text: q.Text, from: q.Language}, err
 	}
 	text, err := a.run(ctx, p, q.Text, "no")
-	return result{text: text, from: usual(p.From)}, err
+	return result{text: text, from: browserCode(p.From)}, err
 }
 
 var (
@@ -131,19 +131,19 @@ var (
 
 // source returns a pair that begins with the language of a text, which may be the one that is wanted. Debian's server
 // recognizes no language, so the pairs are tried: the one wins that knows most words. The server's guess only says which come first.
-func (a *apertium) source(ctx context.Context, q question) (best pair, err error) {
+func (a *apertium) source(ctx context.Context, q translationInput) (best pair, err error) {
 	from := map[string]pair{}
 	for _, p := range *a.known.Load() {
-		if usual(p.To) == q.Language || usual(p.From) == q.Language {
+		if browserCode(p.To) == q.Language || browserCode(p.From) == q.Language {
 			from[p.From] = p
 		}
 	}
 	var likely map[string]float64
 	if len(from) > maxGuesses {
-		_ = a.Form(ctx, "/identifyLang", url.Values{"q": {q.Text}}, &likely) // Then the order is that of the alphabet.
+		_ = a.PostForm(ctx, "/identifyLang", url.Values{"q": {q.Text}}, &likely) // Then the order is that of the alphabet.
 	}
 	rank := func(code string) float64 {
-		if usual(code) == q.Language {
+		if browserCode(code) == q.Language {
 			return -1e9 // It wins a tie.
 		}
 		return -likely[code]
@@ -156,7 +156,7 @@ func (a *apertium) source(ctx context.Context, q question) (best pair, err error
 		if err != nil {
 			return best, err
 		}
-		if unknown := len(unknownWord.FindAllString(marked, -1)); unknown < fewest && !foreign(bare, marked) {
+		if unknown := len(unknownWord.FindAllString(marked, -1)); unknown < fewest && !isUntranslated(bare, marked) {
 			if best, fewest = from[code], unknown; unknown == 0 {
 				break
 			}
@@ -168,8 +168,8 @@ func (a *apertium) source(ctx context.Context, q question) (best pair, err error
 	return best, nil
 }
 
-// foreign reports whether a pair has done nothing with a text. It does not even mark the words of another script.
-func foreign(text, marked string) bool {
+// isUntranslated reports whether a pair has done nothing with a text. It does not even mark the words of another script.
+func isUntranslated(text, marked string) bool {
 	return slices.Equal(wordStart.FindAllString(text, -1), wordStart.FindAllString(marked, -1))
 }
 
@@ -177,6 +177,6 @@ func (a *apertium) run(ctx context.Context, p pair, text, marks string) (string,
 	var reply struct {
 		ResponseData struct{ TranslatedText string }
 	}
-	err := a.Form(ctx, "/translate", url.Values{"langpair": {p.From + "|" + p.To}, "q": {text}, "markUnknown": {marks}}, &reply)
+	err := a.PostForm(ctx, "/translate", url.Values{"langpair": {p.From + "|" + p.To}, "q": {text}, "markUnknown": {marks}}, &reply)
 	return reply.ResponseData.TranslatedText, err
 }
