@@ -23,35 +23,35 @@ import (
 // Feature is the feature of accounts.
 var Feature = entity.Feature{Name: "accounts", Parts: []entity.Part{
 	entity.Command(export),
-	entity.Query(exported),
+	entity.Query(getExport),
 	entity.Command(stopExport),
-	entity.Command(takeExport),
+	entity.Command(downloadExport),
 
 	entity.Command(remove),
-	entity.Query(deletion),
-	entity.Command(keep),
+	entity.Query(deletionPolicy),
+	entity.Command(cancelDelete),
 
 	entity.Query(get),
-	entity.Command(setIdle),
-	entity.Command(endIdle),
+	entity.Command(setIdleDays),
+	entity.Command(expireIdle),
 	entity.Before(recordActivity[*pb.ConnectDeviceRequest]),
 	entity.Before(recordActivity[*pb.RotateRequest]),
 	entity.After(recordActivity[*pb.SignedIn]),
-	entity.Before(acts),
-	entity.After(created),
+	entity.Before(beforeActAsUser),
+	entity.After(onUserCreated),
 	entity.OnChange(defaultIdleTTL, pb.Kind_USER, applyIdlePolicy),
 
 	entity.Command(erase),
 	entity.Command(erasePage),
 	entity.External[*pb.RecordErasureRequest, *pb.RecordErasureResponse](),
-	entity.Query(erasure),
-	entity.Command(free),
+	entity.Query(erasureStatus),
+	entity.Command(releaseUserID),
 
 	entity.Command(forget),
 	entity.Command(forgetMessages),
 	entity.Command(forgetOwner),
-	entity.Command(favour),
-	entity.Command(forgetRelative),
+	entity.Command(notePrivilege),
+	entity.Command(forgetRelation),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{"days": {"0", "730"}},
 }}
@@ -112,11 +112,11 @@ func deferErasure(tx *entity.Tx, account *pb.Account) bool {
 	return !over
 }
 
-func deletion(v *entity.View, _ *pb.DeletionRequest) (*pb.DeletionResponse, error) {
+func deletionPolicy(v *entity.View, _ *pb.DeletionRequest) (*pb.DeletionResponse, error) {
 	return &pb.DeletionResponse{Messages: conversation.EraseMessages.Of(v), Seconds: uint32(deleteDelay.Of(v) / time.Second)}, nil
 }
 
-func keep(tx *entity.Tx, _ *pb.KeepAccountRequest) (*pb.KeepAccountResponse, error) {
+func cancelDelete(tx *entity.Tx, _ *pb.KeepAccountRequest) (*pb.KeepAccountResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
@@ -154,9 +154,9 @@ func matchesErasureEntry(tx *entity.Tx, account *pb.Account, line *pb.EraseAccou
 	return account.ClaimedAt == line.ClaimedAt
 }
 
-// free runs when nobody needs the row of an erased person any more. It may run early, and after a
+// releaseUserID runs when nobody needs the row of an erased person any more. It may run early, and after a
 // clock was ahead the row may say a time that is far too late.
-func free(tx *entity.Tx, req *pb.FreeAccountRequest) (*pb.FreeAccountResponse, error) {
+func releaseUserID(tx *entity.Tx, req *pb.FreeAccountRequest) (*pb.FreeAccountResponse, error) {
 	account := user.Accounts.Edit(tx)
 	latest := tx.Now().Add(idKept.Of(tx)).UnixMilli()
 	switch {

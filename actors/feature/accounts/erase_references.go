@@ -106,13 +106,13 @@ func forgetOwner(tx *entity.Tx, req *pb.ForgetOwnerRequest) (*pb.ForgetOwnerResp
 	return &pb.ForgetOwnerResponse{}, nil
 }
 
-func favour(tx *entity.Tx, req *pb.FavourRequest) (*pb.FavourResponse, error) {
+func notePrivilege(tx *entity.Tx, req *pb.FavourRequest) (*pb.FavourResponse, error) {
 	user.EditRelation(tx, req.By, func(tie *pb.Trace) { tie.Favoured = !req.Ended })
 	return &pb.FavourResponse{}, nil
 }
 
-// forgetRelative runs after the hooks of other features have deleted their rows.
-func forgetRelative(tx *entity.Tx, req *pb.ForgetRelativeRequest) (*pb.ForgetRelativeResponse, error) {
+// forgetRelation runs after the hooks of other features have deleted their rows.
+func forgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) (*pb.ForgetRelativeResponse, error) {
 	user.EditRelation(tx, req.User, (*pb.Trace).Reset)
 	return &pb.ForgetRelativeResponse{}, nil
 }

@@ -66,7 +66,7 @@ func erasePage(tx *entity.Tx, req *pb.EraseAccountPageRequest) (*pb.EraseAccount
 	return resp, nil
 }
 
-func erasure(v *entity.View, _ *pb.ErasureRequest) (*pb.ErasureResponse, error) {
+func erasureStatus(v *entity.View, _ *pb.ErasureRequest) (*pb.ErasureResponse, error) {
 	account, _ := user.Accounts.Get(v)
 	return &pb.ErasureResponse{ErasedAt: account.GetErasedAt(), Done: account.GetDone(), Places: account.GetPlaces()}, nil
 }

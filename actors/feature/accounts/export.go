@@ -65,7 +65,7 @@ func export(tx *entity.Tx, _ *pb.ExportRequest) (*pb.ExportResponse, error) {
 	return &pb.ExportResponse{Times: times}, nil
 }
 
-func exported(v *entity.View, _ *pb.ExportedRequest) (*pb.ExportedResponse, error) {
+func getExport(v *entity.View, _ *pb.ExportedRequest) (*pb.ExportedResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
@@ -112,8 +112,8 @@ func stopExport(tx *entity.Tx, _ *pb.StopExportRequest) (*pb.StopExportResponse,
 	return &pb.StopExportResponse{}, nil
 }
 
-// takeExport is called by the gateway before a copy is sent.
-func takeExport(tx *entity.Tx, req *pb.TakeExportRequest) (*pb.TakeExportResponse, error) {
+// downloadExport is called by the gateway before a copy is sent.
+func downloadExport(tx *entity.Tx, req *pb.TakeExportRequest) (*pb.TakeExportResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}

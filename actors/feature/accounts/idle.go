@@ -42,7 +42,7 @@ func inDays(life time.Duration) uint32 {
 	return uint32(life / day)
 }
 
-func setIdle(tx *entity.Tx, req *pb.SetIdleRequest) (*pb.SetIdleResponse, error) {
+func setIdleDays(tx *entity.Tx, req *pb.SetIdleRequest) (*pb.SetIdleResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
@@ -77,8 +77,8 @@ func recordActivity[M entity.Message](tx *entity.Tx, _ M) error {
 	return nil
 }
 
-// acts keeps a user whom only the back end of an app uses. It does not say that the person is still here.
-func acts(tx *entity.Tx, _ *pb.ActAsUserRequest) error {
+// beforeActAsUser keeps a user whom only the back end of an app uses. It does not say that the person is still here.
+func beforeActAsUser(tx *entity.Tx, _ *pb.ActAsUserRequest) error {
 	if account, today := user.Accounts.Edit(tx), tx.Now().Truncate(day).UnixMilli(); account.ActedAt != today {
 		account.ActedAt = today
 		user.Accounts.Put(tx, account)
@@ -86,7 +86,7 @@ func acts(tx *entity.Tx, _ *pb.ActAsUserRequest) error {
 	return nil
 }
 
-func created(tx *entity.Tx, _ *pb.UserCreated) error {
+func onUserCreated(tx *entity.Tx, _ *pb.UserCreated) error {
 	touch(tx, user.Accounts.Edit(tx))
 	return nil
 }
@@ -109,9 +109,9 @@ func applyIdlePolicy(tx *entity.Tx) {
 	}
 }
 
-// endIdle runs twice: to warn, and to delete. It may run early, and the policy or the clock may have
+// expireIdle runs twice: to warn, and to delete. It may run early, and the policy or the clock may have
 // changed since the timer was set.
-func endIdle(tx *entity.Tx, req *pb.EndIdleRequest) (*pb.EndIdleResponse, error) {
+func expireIdle(tx *entity.Tx, req *pb.EndIdleRequest) (*pb.EndIdleResponse, error) {
 	resp, account := &pb.EndIdleResponse{}, user.Accounts.Edit(tx)
 	kept := idleLife(tx, account)
 	if account.CreatedAt == 0 || kept == policy.Unlimited {

@@ -13,29 +13,29 @@ import (
 
 // Feature is the feature of ages.
 var Feature = entity.Feature{Name: "ages", Parts: []entity.Part{
-	entity.Before(claimed),
+	entity.Before(beforeConnectDevice),
 	entity.Command(declare),
 	entity.Query(get),
-	entity.Command(turn),
+	entity.Command(advanceBand),
 	entity.Command(recheck),
-	entity.After(ageChanged),
-	entity.Command(reviewFavouring),
-	entity.Before(poserErased),
+	entity.After(onAgeChanged),
+	entity.Command(recheckPrivileges),
+	entity.Before(beforeForgetRelation),
 
 	entity.Command(report),
-	entity.Command(doubt),
-	entity.Command(endDoubt),
-	entity.After(erased),
-	entity.Command(unsay),
-	entity.Command(file),
+	entity.Command(receiveReport),
+	entity.Command(expireReports),
+	entity.After(onAccountErased),
+	entity.Command(deleteReportText),
+	entity.Command(updateQueue),
 
-	entity.Query(doubted),
+	entity.Query(listReported),
 	entity.Query(reportsAbout),
-	entity.Query(said),
+	entity.Query(reportText),
 	entity.Command(correct),
 	entity.Command(dismiss),
 
-	entity.Before(leaves),
+	entity.Before(beforeDeleteAccount),
 	entity.Command(refuseDevice),
 	entity.Query(deviceRefusal),
 }, SimHints: entity.SimHints{
@@ -118,10 +118,10 @@ func storeFirstAge(tx *entity.Tx, age *pb.Age, born time.Time) (*pb.DeclareAgeRe
 	return &pb.DeclareAgeResponse{Band: age.Band, RefusedUntil: age.RefusedUntil}, nil
 }
 
-// claimed takes the birth date from the token of a device that connects. The app vouches for it,
+// beforeConnectDevice takes the birth date from the token of a device that connects. The app vouches for it,
 // so it replaces what the person has said, though not what was corrected. Such an app applies
 // the laws of countries itself. Where nobody is asked, nobody is refused, and only minors are noted.
-func claimed(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
+func beforeConnectDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if req.BirthDate == 0 {
 		return nil
 	}
@@ -188,8 +188,8 @@ func set(tx *entity.Tx, age *pb.Age, born time.Time) {
 	}
 }
 
-// turn moves the user into the next band, or ends a refusal. It may run early.
-func turn(tx *entity.Tx, _ *pb.TurnAgeRequest) (*pb.TurnAgeResponse, error) {
+// advanceBand moves the user into the next band, or ends a refusal. It may run early.
+func advanceBand(tx *entity.Tx, _ *pb.TurnAgeRequest) (*pb.TurnAgeResponse, error) {
 	known, _ := user.Ages.Get(tx)
 	switch ends := max(known.GetEndsAt(), known.GetRefusedUntil()); {
 	case ends == 0:

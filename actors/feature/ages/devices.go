@@ -32,8 +32,8 @@ func blockAllDevices(tx *entity.Tx) {
 	}
 }
 
-// leaves keeps somebody whose account is frozen from beginning anew at once.
-func leaves(tx *entity.Tx, _ *pb.DeleteAccountRequest) error {
+// beforeDeleteAccount keeps somebody whose account is frozen from beginning anew at once.
+func beforeDeleteAccount(tx *entity.Tx, _ *pb.DeleteAccountRequest) error {
 	if user.FrozenUntil(tx) != 0 {
 		blockAllDevices(tx)
 	}

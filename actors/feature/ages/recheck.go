@@ -62,15 +62,15 @@ func reportFalseAge(tx *entity.Tx, to entity.Ref) {
 	}
 }
 
-func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
+func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if changed.Rejudged && !user.IsMinor(tx) {
 		tx.Continue(&pb.ReviewFavouringRequest{})
 	}
 	return nil
 }
 
-// reviewFavouring tells some of the people who have the user as a contact or an exception. Only traces lead to them.
-func reviewFavouring(tx *entity.Tx, req *pb.ReviewFavouringRequest) (*pb.ReviewFavouringResponse, error) {
+// recheckPrivileges tells some of the people who have the user as a contact or an exception. Only traces lead to them.
+func recheckPrivileges(tx *entity.Tx, req *pb.ReviewFavouringRequest) (*pb.ReviewFavouringResponse, error) {
 	after, limit, err := entity.ParsePage(tx, req.Cursor, user.RecheckBatch)
 	if err != nil {
 		return nil, err
@@ -91,8 +91,8 @@ func reviewFavouring(tx *entity.Tx, req *pb.ReviewFavouringRequest) (*pb.ReviewF
 	return &pb.ReviewFavouringResponse{}, nil
 }
 
-// poserErased makes the next person with the id of a poser an ordinary stranger.
-func poserErased(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+// beforeForgetRelation makes the next person with the id of a poser an ordinary stranger.
+func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
 	if key := (pb.PoserKey{User: req.User}); user.FalseAgeAdults.Has(tx, key) {
 		user.FalseAgeAdults.Delete(tx, key)
 	}

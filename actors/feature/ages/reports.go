@@ -59,9 +59,9 @@ func report(tx *entity.Tx, req *pb.ReportAgeRequest) (*pb.ReportAgeResponse, err
 	return &pb.ReportAgeResponse{}, nil
 }
 
-// doubt runs on the person who was reported. There is no event unless they are frozen, because they
+// receiveReport runs on the person who was reported. There is no event unless they are frozen, because they
 // would read it.
-func doubt(tx *entity.Tx, req *pb.DoubtAgeRequest) (*pb.DoubtAgeResponse, error) {
+func receiveReport(tx *entity.Tx, req *pb.DoubtAgeRequest) (*pb.DoubtAgeResponse, error) {
 	account, _ := user.Accounts.Get(tx)
 	age := user.Ages.Edit(tx)
 	if account.GetUserId() != req.UserId || age.GetBand() == pb.AgeBand_AGE_UNKNOWN {
@@ -111,8 +111,8 @@ func add(tx *entity.Tx, d *pb.AgeDoubt) (near int) {
 	return near
 }
 
-// endDoubt may run early, and after a clock was ahead the row may say a time that is far too late.
-func endDoubt(tx *entity.Tx, req *pb.EndAgeDoubtRequest) (*pb.EndAgeDoubtResponse, error) {
+// expireReports may run early, and after a clock was ahead the row may say a time that is far too late.
+func expireReports(tx *entity.Tx, req *pb.EndAgeDoubtRequest) (*pb.EndAgeDoubtResponse, error) {
 	if d := user.AgeCases.Edit(tx); tx.Now().UnixMilli() < d.Until {
 		d.Until = min(d.Until, tx.Now().Add(reportTTL.Of(tx)).UnixMilli())
 		user.AgeCases.Put(tx, d)
@@ -123,8 +123,8 @@ func endDoubt(tx *entity.Tx, req *pb.EndAgeDoubtRequest) (*pb.EndAgeDoubtRespons
 	return &pb.EndAgeDoubtResponse{}, nil
 }
 
-// erased leaves the user's own row to the eraser, because other hooks ask whether they were frozen.
-func erased(tx *entity.Tx, _ *pb.AccountErased) error {
+// onAccountErased leaves the user's own row to the eraser, because other hooks ask whether they were frozen.
+func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	announceEnd(tx)
 	return nil
 }
@@ -150,8 +150,8 @@ func announceEnd(tx *entity.Tx) bool {
 	return true
 }
 
-// unsay keeps the row, because it still counts against maxReported.
-func unsay(tx *entity.Tx, req *pb.UnsayAgeRequest) (*pb.UnsayAgeResponse, error) {
+// deleteReportText keeps the row, because it still counts against maxReported.
+func deleteReportText(tx *entity.Tx, req *pb.UnsayAgeRequest) (*pb.UnsayAgeResponse, error) {
 	key := pb.AgeReportKey{User: req.About}
 	if r := reports.Edit(tx, key); r.Reason != "" {
 		r.Reason = ""
@@ -160,7 +160,7 @@ func unsay(tx *entity.Tx, req *pb.UnsayAgeRequest) (*pb.UnsayAgeResponse, error)
 	return &pb.UnsayAgeResponse{}, nil
 }
 
-func file(tx *entity.Tx, req *pb.FileAgeDoubtRequest) (*pb.FileAgeDoubtResponse, error) {
+func updateQueue(tx *entity.Tx, req *pb.FileAgeDoubtRequest) (*pb.FileAgeDoubtResponse, error) {
 	if key := (pb.DoubtedPersonKey{User: req.User}); req.Person == nil {
 		reportedUsers.Delete(tx, key)
 	} else {

@@ -8,7 +8,7 @@ import (
 
 // Only the tenant calls these methods: its operator in the console, or its back end with a server key.
 
-func doubted(v *entity.View, req *pb.ListDoubtedRequest) (*pb.ListDoubtedResponse, error) {
+func listReported(v *entity.View, req *pb.ListDoubtedRequest) (*pb.ListDoubtedResponse, error) {
 	after, limit, err := entity.ParsePage(v, req.Cursor, req.Limit)
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func reportsAbout(v *entity.View, req *pb.AgeReportsRequest) (*pb.AgeReportsResp
 	return resp, nil
 }
 
-func said(v *entity.View, req *pb.SaidOfAgeRequest) (*pb.SaidOfAgeResponse, error) {
+func reportText(v *entity.View, req *pb.SaidOfAgeRequest) (*pb.SaidOfAgeResponse, error) {
 	if user.IsErased(v) { // The row may be there for some more seconds.
 		return &pb.SaidOfAgeResponse{}, nil
 	}

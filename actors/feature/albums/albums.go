@@ -21,16 +21,16 @@ var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
 	conversation.Content(entityType, conversation.ContentRules{}), // Only this feature sends albums.
 	entity.Command(create),
 	entity.Command(change),
-	entity.After(revoked),
-	entity.After(expired),
+	entity.After(onMessageRevoked),
+	entity.After(onMessagesExpired),
 	entity.Command(clearPage),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 
 	entity.Command(add),
 	entity.Command(caption),
 	entity.Command(remove),
-	entity.Before(reported),
-	entity.Before(banning),
+	entity.Before(beforeRemoveReported),
+	entity.Before(beforeRemove),
 	entity.Command(sweepPage),
 
 	entity.Query(list),
@@ -39,7 +39,7 @@ var Feature = entity.Feature{Name: "albums", Parts: []entity.Part{
 
 	entity.Command(requestRemoval),
 	entity.Command(noteRemovalRequest),
-	entity.Command(keep),
+	entity.Command(declineRemoval),
 	entity.Command(expireRemovalRequests),
 }, SimHints: entity.SimHints{
 	Values:     map[string][]string{"item_id": {"1", "1", "2"}, "cover_id": {"0", "1"}, "about": {"0"}},
@@ -180,14 +180,14 @@ func change(tx *entity.Tx, req *pb.ChangeAlbumRequest) (*pb.ChangeAlbumResponse,
 	return &pb.ChangeAlbumResponse{}, nil
 }
 
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if albums.Has(tx, pb.AlbumSettingsKey{Seq: gone.Seq}) {
 		drop(tx, gone.Seq, gone.Seq)
 	}
 	return nil
 }
 
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	for range albums.ScanRange(tx, pb.AlbumSettingsKey{Seq: gone.From}, pb.AlbumSettingsKey{Seq: gone.Through + 1}) {
 		drop(tx, gone.From, gone.Through)
 		break

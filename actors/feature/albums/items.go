@@ -223,8 +223,8 @@ func remove(tx *entity.Tx, req *pb.RemoveAlbumItemRequest) (*pb.RemoveAlbumItemR
 	return &pb.RemoveAlbumItemResponse{}, nil
 }
 
-// reported removes an item about which a moderator has decided a case.
-func reported(tx *entity.Tx, req *pb.RemoveReportedRequest) error {
+// beforeRemoveReported removes an item about which a moderator has decided a case.
+func beforeRemoveReported(tx *entity.Tx, req *pb.RemoveReportedRequest) error {
 	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
 	if entry, ok := conversation.AlbumEntries.Get(tx, key); ok {
 		banFile(tx, key, entry)
@@ -252,8 +252,8 @@ func (a album) mayRemove(entry *pb.AlbumEntry) bool {
 	return a.IsUploader(entry) || a.isCreator() || a.Moderates
 }
 
-// banning lets the items of somebody go with their messages. If the ban is refused, so is this.
-func banning(tx *entity.Tx, req *pb.RemoveRequest) error {
+// beforeRemove lets the items of somebody go with their messages. If the ban is refused, so is this.
+func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 	if !req.DeleteMessages || !conversation.HasPosts(tx) {
 		return nil
 	}

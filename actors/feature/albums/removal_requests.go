@@ -155,7 +155,7 @@ func noteRemovalRequest(tx *entity.Tx, req *pb.PleadedRequest) (*pb.PleadedRespo
 	return &pb.PleadedResponse{}, nil
 }
 
-func keep(tx *entity.Tx, req *pb.KeepAlbumItemRequest) (*pb.KeepAlbumItemResponse, error) {
+func declineRemoval(tx *entity.Tx, req *pb.KeepAlbumItemRequest) (*pb.KeepAlbumItemResponse, error) {
 	key := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}
 	a, entry, err := findItem(tx, key)
 	switch {

@@ -158,15 +158,15 @@ func stop(tx *entity.Tx, req *pb.StopAnswerRequest) (*pb.StopAnswerResponse, err
 	return &pb.StopAnswerResponse{Seq: end(tx, req.Question, pb.Generated_STOPPED)}, nil
 }
 
-func cut(tx *entity.Tx, req *pb.CutAnswerRequest) (*pb.CutAnswerResponse, error) {
+func abort(tx *entity.Tx, req *pb.CutAnswerRequest) (*pb.CutAnswerResponse, error) {
 	if checkOpen(tx, req.Question) {
 		end(tx, req.Question, pb.Generated_WITHDRAWN)
 	}
 	return &pb.CutAnswerResponse{}, nil
 }
 
-// nudge makes an answer end whatever happens to the follower: after a crash, it gets the question again.
-func nudge(tx *entity.Tx, req *pb.NudgeAnswerRequest) (*pb.NudgeAnswerResponse, error) {
+// retryStalled makes an answer end whatever happens to the follower: after a crash, it gets the question again.
+func retryStalled(tx *entity.Tx, req *pb.NudgeAnswerRequest) (*pb.NudgeAnswerResponse, error) {
 	if !checkOpen(tx, req.Question) {
 		return &pb.NudgeAnswerResponse{}, nil
 	}

@@ -31,8 +31,8 @@ type visibleMessage struct {
 	sent *pb.MessageSent
 }
 
-// talk leaves out questions that were edited or refused, so that nothing gets to the model past the reviewer.
-func talk(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
+// history leaves out questions that were edited or refused, so that nothing gets to the model past the reviewer.
+func history(v *entity.View, req *pb.TalkRequest) (*pb.TalkResponse, error) {
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}

@@ -165,7 +165,7 @@ func listGrants(v *entity.View, _ *pb.ListGrantsRequest) (*pb.ListGrantsResponse
 	return &pb.ListGrantsResponse{Grants: validGrants(v)}, nil
 }
 
-func withdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
+func onConsentWithdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 	switch gone.Purpose {
 	case improvePurpose.Name:
 		useTexts.DeleteAll(tx, nil)
@@ -178,10 +178,10 @@ func withdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 	return nil
 }
 
-// agreed ends the grants from before a consent: they were made when another provider got the data.
-func agreed(tx *entity.Tx, given *pb.ConsentGiven) error {
+// onConsentGiven ends the grants from before a consent: they were made when another provider got the data.
+func onConsentGiven(tx *entity.Tx, given *pb.ConsentGiven) error {
 	if given.Purpose != askPurpose.Name || len(validGrants(tx)) == 0 {
 		return nil
 	}
-	return withdrawn(tx, &pb.ConsentWithdrawn{Purpose: askPurpose.Name})
+	return onConsentWithdrawn(tx, &pb.ConsentWithdrawn{Purpose: askPurpose.Name})
 }

@@ -22,8 +22,8 @@ var (
 	receipts    = entity.TableBy[pb.AnswerReceiptKey]()
 )
 
-// sent runs for each message of every conversation, so it reads no row unless the tenant has assistants.
-func sent(tx *entity.Tx, message *pb.MessageSent) error {
+// onMessageSent runs for each message of every conversation, so it reads no row unless the tenant has assistants.
+func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	if len(tx.Policy().Assistants) == 0 {
 		return nil
 	}
@@ -100,7 +100,7 @@ func scheduleRetry(tx *entity.Tx, question uint64) {
 // retryInterval is how long an answer waits after a crash of the server. 10 s: a timer for each stream costs next to nothing then.
 const retryInterval = 10 * time.Second
 
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if conversation.HasPerReaderVisibility(tx) { // No assistant is ever there.
 		return nil
 	}
@@ -112,7 +112,7 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	return nil
 }
 
-func edited(tx *entity.Tx, change *pb.MessageEdited) error {
+func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
 	deleteRecordedTexts(tx, change.Seq, change.Seq)
 	return nil
 }
@@ -130,7 +130,7 @@ func deleteRecordedTexts(tx *entity.Tx, from, through uint64) {
 	}
 }
 
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	var questions []uint64
 	for key := range openAnswers.ScanRange(tx, pb.OpenAnswerKey{Seq: gone.From}, pb.OpenAnswerKey{Seq: gone.Through + 1}) {
 		questions = append(questions, key.Seq)

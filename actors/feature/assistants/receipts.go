@@ -78,8 +78,8 @@ func citations(text string) map[int]bool {
 	return cited
 }
 
-// forgotten looks for the answers to an erased person in a group. A talk goes with them as a whole.
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+// beforeForgetPerson looks for the answers to an erased person in a group. A talk goes with them as a whole.
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok && conversation.Of(tx).Type == pb.Conversation_GROUP {
 		for first := range receipts.Scan(tx, nil) {
 			tx.Continue(&pb.ForgetAnswersRequest{Member: m.Number, From: first.Seq})

@@ -157,8 +157,8 @@ func keptKey(q *pb.OpenQuestion) pb.KeptQuestionKey {
 
 func keepsTexts(v entity.Viewer) bool { return user.Consented(v, improvePurpose) && !user.IsMinor(v) }
 
-// settle keeps no texts of minors, none from before the consent, and none of a message that has gone meanwhile or is in a group.
-func settle(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionResponse, error) {
+// recordOutcome keeps no texts of minors, none from before the consent, and none of a message that has gone meanwhile or is in a group.
+func recordOutcome(tx *entity.Tx, req *pb.SettleQuestionRequest) (*pb.SettleQuestionResponse, error) {
 	key := useKey(req.Use)
 	q, ok := openQuestions.Get(tx, pb.OpenQuestionKey{Number: req.Use})
 	if !ok {
@@ -202,13 +202,13 @@ func forgetTexts(tx *entity.Tx, req *pb.ForgetUseTextsRequest) (*pb.ForgetUseTex
 	return &pb.ForgetUseTextsResponse{}, nil
 }
 
-// stillAsked tells the AI API, whose answers no conversation ends, that a grant was taken back or the person suspended.
-func stillAsked(v *entity.View, req *pb.StillAskedRequest) (*pb.StillAskedResponse, error) {
+// isQuestionOpen tells the AI API, whose answers no conversation ends, that a grant was taken back or the person suspended.
+func isQuestionOpen(v *entity.View, req *pb.StillAskedRequest) (*pb.StillAskedResponse, error) {
 	q, ok := openQuestions.Get(v, pb.OpenQuestionKey{Number: req.Use})
 	return &pb.StillAskedResponse{Yes: ok && !q.Withdrawn && (q.ConversationId != 0 || !user.IsSuspended(v))}, nil
 }
 
-func listUses(v *entity.View, req *pb.ListUsesRequest) (*pb.ListUsesResponse, error) {
+func listUsage(v *entity.View, req *pb.ListUsesRequest) (*pb.ListUsesResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}

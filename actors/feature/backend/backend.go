@@ -17,7 +17,7 @@ var Feature = entity.Feature{Name: "backend", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Command(suspend),
 	entity.Command(reinstate),
-	entity.Command(act),
+	entity.Command(actAs),
 
 	entity.Command(createKey),
 	entity.Command(revokeKey),
@@ -73,8 +73,8 @@ func setSuspended(tx *entity.Tx, id, reason string, what pb.SecurityEntry_What) 
 	return nil
 }
 
-// act writes one row an hour for each key and method, so most calls write nothing.
-func act(tx *entity.Tx, req *pb.ActAsUserRequest) (*pb.ActAsUserResponse, error) {
+// actAs writes one row an hour for each key and method, so most calls write nothing.
+func actAs(tx *entity.Tx, req *pb.ActAsUserRequest) (*pb.ActAsUserResponse, error) {
 	if _, err := existing(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}

@@ -19,7 +19,7 @@ var Feature = entity.Feature{Name: "browsing", Parts: []entity.Part{
 	entity.Command(setFavourite),
 	entity.Query(listFavourites),
 
-	entity.Command(note),
+	entity.Command(record),
 	entity.Query(listBrowsed),
 	entity.Command(pause),
 	entity.Command(deleteBrowsed),
@@ -79,8 +79,8 @@ func listFavourites(v *entity.View, _ *pb.ListFavouritesRequest) (*pb.ListFavour
 	return &pb.ListFavouritesResponse{Favourites: user.LatestFirst(favourites.Scan(v, nil))}, nil
 }
 
-// note emits no event, and has no request id: both would outlast the record when the person deletes it.
-func note(tx *entity.Tx, req *pb.NoteBrowsedRequest) (*pb.NoteBrowsedResponse, error) {
+// record emits no event, and has no request id: both would outlast the record when the person deletes it.
+func record(tx *entity.Tx, req *pb.NoteBrowsedRequest) (*pb.NoteBrowsedResponse, error) {
 	if err := requireOwn(tx, req.ConversationId); err != nil {
 		return nil, err
 	}

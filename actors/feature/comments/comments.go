@@ -17,20 +17,20 @@ import (
 // Feature is the comments feature.
 var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 	entity.Command(open),
-	entity.Command(begun),
+	entity.Command(threadStarted),
 	entity.Command(review),
 	entity.Command(endPage),
-	entity.After(postChanged),
-	entity.Before(removed),
-	entity.Before(forgotten),
+	entity.After(onPostChanged),
+	entity.Before(beforeRemove),
+	entity.Before(beforeForgetPerson),
 	entity.Command(clearPage),
 	entity.Command(clearComments),
 
-	entity.After(written),
-	entity.After(edited),
-	entity.After(reacted),
-	entity.After(revoked),
-	entity.After(expired),
+	entity.After(onMessageSent),
+	entity.After(onMessageEdited),
+	entity.After(onReacted),
+	entity.After(onMessageRevoked),
+	entity.After(onMessagesExpired),
 	entity.Command(deleted),
 
 	entity.Query(list),
@@ -40,8 +40,8 @@ var Feature = entity.Feature{Name: "comments", Parts: []entity.Part{
 
 	entity.Command(announce),
 
-	entity.Command(recall),
-	entity.Command(recallPage),
+	entity.Command(retractNotices),
+	entity.Command(retractNoticesPage),
 }}
 
 var maxCommentUTF16 = policy.NewInt("max_comment_utf16", 1000, policy.Setting[int]{Unit: "UTF-16 units", Min: 1, Max: 4096,
@@ -82,8 +82,8 @@ func open(tx *entity.Tx, req *pb.OpenThreadRequest) (*pb.OpenThreadResponse, err
 	return &pb.OpenThreadResponse{ConversationId: tx.Self().ID}, nil
 }
 
-// begun runs on the tribe or the page. A thread that was opened while its post was deleted ends here, with all that was written meanwhile.
-func begun(tx *entity.Tx, req *pb.ThreadBegunRequest) (*pb.ThreadBegunResponse, error) {
+// threadStarted runs on the tribe or the page. A thread that was opened while its post was deleted ends here, with all that was written meanwhile.
+func threadStarted(tx *entity.Tx, req *pb.ThreadBegunRequest) (*pb.ThreadBegunResponse, error) {
 	switch {
 	case !conversation.MessageExists(tx, req.Seq):
 		tellThread(tx, req.Seq, &pb.ReviewThreadRequest{Gone: true})
@@ -99,7 +99,7 @@ func tellThread(tx *entity.Tx, post uint64, req entity.Message) {
 	tx.Tell(entity.Conversation(tx.Self().Tenant, tx.ThreadNumber(tx.Self().ID, post)), req)
 }
 
-func postChanged(tx *entity.Tx, changed *pb.PostChanged) error {
+func onPostChanged(tx *entity.Tx, changed *pb.PostChanged) error {
 	if discussed.Has(tx, pb.DiscussedPostKey{Seq: changed.Seq}) {
 		tellThread(tx, changed.Seq, &pb.ReviewThreadRequest{})
 	}
@@ -144,8 +144,8 @@ func review(tx *entity.Tx, req *pb.ReviewThreadRequest) (*pb.ReviewThreadRespons
 	return &pb.ReviewThreadResponse{}, nil
 }
 
-// removed lets a ban that deletes somebody's posts delete their comments, too. If the ban is refused, nothing happens.
-func removed(tx *entity.Tx, req *pb.RemoveRequest) error {
+// beforeRemove lets a ban that deletes somebody's posts delete their comments, too. If the ban is refused, nothing happens.
+func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 	if m, _ := conversation.Member(tx, req.UserId); m != nil && req.DeleteMessages && conversation.HasPosts(tx) {
 		clearBefore(tx, tx.Person(req.UserId).Number, tx.Head().Seq+1)
 	}
@@ -157,8 +157,8 @@ func clearBefore(tx *entity.Tx, user, post uint64) {
 	tx.TellAtAnonymous(pb.MemberKey{User: user}.AppendTo(nil), tx.Soon(), &pb.ClearThreadsRequest{User: user, Before: post})
 }
 
-// forgotten ends the walk for an erased person, whose id somebody else may get.
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+// beforeForgetPerson ends the walk for an erased person, whose id somebody else may get.
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if conversation.HasPosts(tx) {
 		tx.CancelTimer(pb.MemberKey{User: req.User}.AppendTo(nil), &pb.ClearThreadsRequest{})
 	}
@@ -184,7 +184,7 @@ func clearComments(tx *entity.Tx, req *pb.ClearCommentsRequest) (*pb.ClearCommen
 	return &pb.ClearCommentsResponse{}, nil
 }
 
-func written(tx *entity.Tx, sent *pb.MessageSent) error {
+func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	if conversation.HasPosts(tx) {
 		notifyMentioned(tx, sent)
 	}
@@ -221,7 +221,7 @@ func validate(tx *entity.Tx, c *pb.Content) error {
 	return nil
 }
 
-func edited(tx *entity.Tx, change *pb.MessageEdited) error {
+func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
 	if !conversation.IsThread(tx) {
 		return nil
 	}
@@ -231,7 +231,7 @@ func edited(tx *entity.Tx, change *pb.MessageEdited) error {
 	return validate(tx, sent.GetContent())
 }
 
-func reacted(tx *entity.Tx, change *pb.Reacted) error {
+func onReacted(tx *entity.Tx, change *pb.Reacted) error {
 	if conversation.IsThread(tx) {
 		likes, _ := conversation.Likes(tx, change.Seq, nil)
 		updateComment(tx, change.Seq, func(c *pb.Comment) { c.Likes = likes })
@@ -239,7 +239,7 @@ func reacted(tx *entity.Tx, change *pb.Reacted) error {
 	return nil
 }
 
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if conversation.HasPosts(tx) {
 		endThread(tx, gone.Seq)
 		withdraw(tx, gone.Seq)
@@ -261,7 +261,7 @@ func deleted(tx *entity.Tx, req *pb.CommentDeletedRequest) (*pb.CommentDeletedRe
 	return &pb.CommentDeletedResponse{}, nil
 }
 
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	if conversation.HasPosts(tx) {
 		tx.Continue(&pb.EndThreadsRequest{From: gone.From, Through: gone.Through})
 	} else if conversation.IsThread(tx) {

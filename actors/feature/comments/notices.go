@@ -141,8 +141,8 @@ func reviewNoticed(tx *entity.Tx) {
 	}
 }
 
-// recall withdraws the notices of a comment. Without one it withdraws those of all comments, but only from who cannot read the post.
-func recall(tx *entity.Tx, req *pb.RecallNoticesRequest) (*pb.RecallNoticesResponse, error) {
+// retractNotices withdraws the notices of a comment. Without one it withdraws those of all comments, but only from who cannot read the post.
+func retractNotices(tx *entity.Tx, req *pb.RecallNoticesRequest) (*pb.RecallNoticesResponse, error) {
 	if req.Comment != 0 {
 		tellWithdrawn(tx, req)
 	} else if conversation.MessageExists(tx, req.Seq) && conversation.IsRestrictedPost(tx, req.Seq) {
@@ -171,7 +171,7 @@ func withdrawExpired(tx *entity.Tx, from, through uint64) {
 	}
 }
 
-func recallPage(tx *entity.Tx, req *pb.RecallExpiredRequest) (*pb.RecallExpiredResponse, error) {
+func retractNoticesPage(tx *entity.Tx, req *pb.RecallExpiredRequest) (*pb.RecallExpiredResponse, error) {
 	withdrawExpired(tx, req.From, req.Through)
 	return &pb.RecallExpiredResponse{}, nil
 }

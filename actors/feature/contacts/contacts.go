@@ -18,22 +18,22 @@ var Feature = entity.Feature{Name: "contacts", Parts: []entity.Part{
 	entity.Command(save),
 	entity.Command(remove),
 	entity.Query(list),
-	entity.Before(contactErased),
+	entity.Before(beforeForgetRelation),
 	entity.Verify(pb.Kind_USER, check),
 
 	entity.Command(importAll),
-	entity.Command(look),
-	entity.Command(miss),
+	entity.Command(lookUp),
+	entity.Command(unlinkContact),
 	entity.Command(forget),
-	entity.After(withdrawn),
+	entity.After(onConsentWithdrawn),
 	entity.Command(clear),
 
-	entity.Before(connected),
-	entity.After(renumbered),
-	entity.Before(shows),
-	entity.Command(hold),
-	entity.Command(lose),
-	entity.After(erased),
+	entity.Before(beforeConnectDevice),
+	entity.After(onCredentialsChanged),
+	entity.Before(beforeChangeProfile),
+	entity.Command(claimNumber),
+	entity.Command(numberLost),
+	entity.After(onAccountErased),
 	entity.Query(find),
 	entity.Query(mayFind),
 }, SimHints: entity.SimHints{
@@ -103,8 +103,8 @@ func remove(tx *entity.Tx, req *pb.RemoveContactRequest) (*pb.RemoveContactRespo
 	return &pb.RemoveContactResponse{}, count(tx, -1)
 }
 
-// contactErased removes somebody who was erased.
-func contactErased(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+// beforeForgetRelation removes somebody who was erased.
+func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
 	key := pb.SavedContactKey{User: req.User}
 	if !user.Contacts.Has(tx, key) {
 		return nil

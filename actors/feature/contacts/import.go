@@ -109,9 +109,9 @@ func chargeLookups(tx *entity.Tx, book *pb.ContactBook, fresh int) error {
 	return nil
 }
 
-// look looks for a page of numbers. Consent may have been withdrawn, and contacts may have been
+// lookUp looks for a page of numbers. Consent may have been withdrawn, and contacts may have been
 // forgotten, since it was told to.
-func look(tx *entity.Tx, req *pb.LookForNumbersRequest) (*pb.LookForNumbersResponse, error) {
+func lookUp(tx *entity.Tx, req *pb.LookForNumbersRequest) (*pb.LookForNumbersResponse, error) {
 	resp := &pb.LookForNumbersResponse{}
 	if !user.Consented(tx, user.ImportContacts) {
 		return resp, nil
@@ -176,9 +176,9 @@ func addMatch(tx *entity.Tx, number, id string, later bool) bool {
 	return true
 }
 
-// miss forgets who had a number, after they were erased or removed. The number finds nobody else: its next account may be
+// unlinkContact forgets who had a number, after they were erased or removed. The number finds nobody else: its next account may be
 // that of somebody who was blocked, or of a stranger.
-func miss(tx *entity.Tx, req *pb.MissContactRequest) (*pb.MissContactResponse, error) {
+func unlinkContact(tx *entity.Tx, req *pb.MissContactRequest) (*pb.MissContactResponse, error) {
 	rows := 0
 	for key, row := range imported.ScanAfter(tx, nil, pb.ImportedContactKey{Number: req.After}) {
 		if row.UserId != "" && tx.Person(row.UserId).Number == req.User {
@@ -216,7 +216,7 @@ func forget(tx *entity.Tx, _ *pb.ForgetContactsRequest) (*pb.ForgetContactsRespo
 	return &pb.ForgetContactsResponse{}, nil
 }
 
-func withdrawn(tx *entity.Tx, e *pb.ConsentWithdrawn) error {
+func onConsentWithdrawn(tx *entity.Tx, e *pb.ConsentWithdrawn) error {
 	if e.Purpose == user.ImportContacts.Name {
 		forgetAll(tx)
 	}

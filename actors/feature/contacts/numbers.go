@@ -21,9 +21,9 @@ var (
 	holders   = entity.OneRow[pb.NumberHolder]()
 )
 
-// connected runs when a device connects: it takes the phone number from the token, and looks for
+// beforeConnectDevice runs when a device connects: it takes the phone number from the token, and looks for
 // contacts again if the last time was long ago. If the device is refused, nothing of it happens.
-func connected(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
+func beforeConnectDevice(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	if req.PhoneNumber != 0 {
 		recordVerifiedNumber(tx, tx.HashPhone(req.PhoneNumber), req.IssuedAt)
 	}
@@ -38,8 +38,8 @@ func connected(tx *entity.Tx, req *pb.ConnectDeviceRequest) error {
 	return nil
 }
 
-// renumbered takes the phone number from the credentials of somebody who signs in here.
-func renumbered(tx *entity.Tx, _ *pb.CredentialsChanged) error {
+// onCredentialsChanged takes the phone number from the credentials of somebody who signs in here.
+func onCredentialsChanged(tx *entity.Tx, _ *pb.CredentialsChanged) error {
 	if user.Credentials.Has(tx) {
 		old, _ := ownNumber.Get(tx)
 		recordVerifiedNumber(tx, user.Credential(tx, pb.Credential_PHONE).GetName(), max(tx.Now().Unix(), old.GetIssuedAt()+1))
@@ -75,8 +75,8 @@ func replaceOwn(tx *entity.Tx, number string, issued int64) {
 	}
 }
 
-// shows keeps people from showing a number that is not theirs.
-func shows(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
+// beforeChangeProfile keeps people from showing a number that is not theirs.
+func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	if req.GetPhoneNumber() == "" {
 		return nil
 	}
@@ -87,9 +87,9 @@ func shows(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	return nil
 }
 
-// hold runs on the entity of the number. Numbers are given to other people after a while, so it
+// claimNumber runs on the entity of the number. Numbers are given to other people after a while, so it
 // belongs to whoever has the newest token with it.
-func hold(tx *entity.Tx, req *pb.HoldNumberRequest) (*pb.HoldNumberResponse, error) {
+func claimNumber(tx *entity.Tx, req *pb.HoldNumberRequest) (*pb.HoldNumberResponse, error) {
 	resp := &pb.HoldNumberResponse{}
 	old, held := holders.Get(tx)
 	lose := func(id string, issued int64) {
@@ -116,15 +116,15 @@ func hold(tx *entity.Tx, req *pb.HoldNumberRequest) (*pb.HoldNumberResponse, err
 	return resp, nil
 }
 
-// erased gives up the phone number of an erased person.
-func erased(tx *entity.Tx, _ *pb.AccountErased) error {
+// onAccountErased gives up the phone number of an erased person.
+func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	if own, _ := ownNumber.Get(tx); own.GetNumber() != "" {
 		user.PropagateErasure(tx, entity.Name(tx.Self().Tenant, own.Number))
 	}
 	return nil
 }
 
-func lose(tx *entity.Tx, req *pb.LoseNumberRequest) (*pb.LoseNumberResponse, error) {
+func numberLost(tx *entity.Tx, req *pb.LoseNumberRequest) (*pb.LoseNumberResponse, error) {
 	if old, _ := ownNumber.Get(tx); old.GetNumber() == req.Number && old.GetIssuedAt() == req.IssuedAt {
 		replaceOwn(tx, "", old.IssuedAt) // The same token must not claim it again.
 	}

@@ -21,8 +21,8 @@ var Feature = entity.Feature{Name: "devices", Parts: []entity.Part{
 	entity.Command(signOut),
 	entity.Query(list),
 	entity.Query(requirements),
-	entity.After(signedIn),
-	entity.After(erased),
+	entity.After(onSignedIn),
+	entity.After(onAccountErased),
 }}
 
 // This key is used by the table of devices.
@@ -53,8 +53,8 @@ func connect(tx *entity.Tx, req *pb.ConnectDeviceRequest) (*pb.ConnectDeviceResp
 	return register(tx, req)
 }
 
-// signedIn lists a device as soon as it has tokens, so that it can be signed out.
-func signedIn(tx *entity.Tx, in *pb.SignedIn) error {
+// onSignedIn lists a device as soon as it has tokens, so that it can be signed out.
+func onSignedIn(tx *entity.Tx, in *pb.SignedIn) error {
 	_, err := register(tx, &pb.ConnectDeviceRequest{Model: in.Model, Os: in.Os, App: in.App})
 	return err
 }

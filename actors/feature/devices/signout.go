@@ -44,9 +44,9 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 	return resp, nil
 }
 
-// erased makes all tokens dead that the user has. The gateway receives the event, and closes the
+// onAccountErased makes all tokens dead that the user has. The gateway receives the event, and closes the
 // connections of all devices.
-func erased(tx *entity.Tx, _ *pb.AccountErased) error {
+func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	dead := user.SignedOut.Edit(tx)
 	mine, _ := user.Devices.Get(tx, pb.DeviceKey{Device: tx.Caller().Device})
 	user.RevokeOtherDevices(tx, dead)

@@ -31,9 +31,9 @@ var Feature = entity.Feature{Name: "dialogs", Parts: []entity.Part{
 
 	entity.Command(joined),
 	entity.Command(left),
-	entity.Command(turned),
-	entity.Command(deserted),
-	entity.Command(hid),
+	entity.Command(sideChanged),
+	entity.Command(peerErased),
+	entity.Command(syncHidden),
 	entity.Command(mentioned),
 }}
 
@@ -91,9 +91,9 @@ func remove(tx *entity.Tx, id uint64, row *pb.Dialog) {
 	}
 }
 
-// turned updates the dialog of a direct conversation. Devices load one that opens again from the
+// sideChanged updates the dialog of a direct conversation. Devices load one that opens again from the
 // beginning, like a new one.
-func turned(tx *entity.Tx, req *pb.DialogTurnedRequest) (*pb.DialogTurnedResponse, error) {
+func sideChanged(tx *entity.Tx, req *pb.DialogTurnedRequest) (*pb.DialogTurnedResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func turned(tx *entity.Tx, req *pb.DialogTurnedRequest) (*pb.DialogTurnedRespons
 	return &pb.DialogTurnedResponse{}, nil
 }
 
-func deserted(tx *entity.Tx, req *pb.DialogDesertedRequest) (*pb.DialogDesertedResponse, error) {
+func peerErased(tx *entity.Tx, req *pb.DialogDesertedRequest) (*pb.DialogDesertedResponse, error) {
 	key := pb.DialogKey{Conversation: req.ConversationId}
 	if row := user.Dialogs.Edit(tx, key); row.Peer != "" {
 		row.Peer = user.ErasedID
@@ -138,9 +138,9 @@ func deserted(tx *entity.Tx, req *pb.DialogDesertedRequest) (*pb.DialogDesertedR
 	return &pb.DialogDesertedResponse{}, nil
 }
 
-// hid informs the devices that are connected. The others get the same from Sync, which reads
+// syncHidden informs the devices that are connected. The others get the same from Sync, which reads
 // it from the conversation.
-func hid(tx *entity.Tx, req *pb.DialogHidRequest) (*pb.DialogHidResponse, error) {
+func syncHidden(tx *entity.Tx, req *pb.DialogHidRequest) (*pb.DialogHidResponse, error) {
 	if len(req.Seqs) > 0 {
 		tx.Emit(&pb.MessagesHidden{ConversationId: req.ConversationId, Seqs: req.Seqs})
 	} else if d, ok := user.Dialogs.Get(tx, pb.DialogKey{Conversation: req.ConversationId}); ok && !d.Left {

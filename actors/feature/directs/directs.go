@@ -18,21 +18,21 @@ import (
 // Feature is the feature of direct conversations.
 var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.Command(open),
-	entity.Query(approach),
-	entity.After(blocked),
-	entity.After(unblocked),
-	entity.Command(shut),
-	entity.After(edited),
-	entity.After(revoked),
-	entity.After(expired),
+	entity.Query(checkAccess),
+	entity.After(onPersonBlocked),
+	entity.After(onPersonUnblocked),
+	entity.Command(setBlocked),
+	entity.After(onMessageEdited),
+	entity.After(onMessageRevoked),
+	entity.After(onMessagesExpired),
 
 	entity.Query(mayRequest),
-	entity.Before(requested),
+	entity.Before(beforeDialogSideChanged),
 	entity.Command(countRequest),
 	entity.Command(accept),
 	entity.Command(decline),
 	entity.Command(clear),
-	entity.After(sent),
+	entity.After(onMessageSent),
 	entity.Before(acceptsRequest[*pb.ReactRequest]),
 	entity.Before(requiresAccepted[*pb.PinRequest]),
 	entity.Before(acceptsRequest[*pb.UnpinRequest]),
@@ -41,10 +41,10 @@ var Feature = entity.Feature{Name: "directs", Parts: []entity.Part{
 	entity.Before(acceptsRequest[*pb.SetAutoDeleteRequest]),
 	entity.Before(acceptsRequest[*pb.SetProtectedRequest]),
 
-	entity.After(ageChanged),
+	entity.After(onAgeChanged),
 	entity.Command(review),
-	entity.Before(rejudged),
-	entity.Command(wardOff),
+	entity.Before(beforeRecheck),
+	entity.Command(closeForMinor),
 }}
 
 var silentRefusals = policy.NewBool("silent_refusals", true, policy.Setting[bool]{
@@ -166,8 +166,8 @@ func setSide(tx *entity.Tx, m *pb.Member, side pb.Side) error {
 	return conversation.SetSide(tx, m, side, false)
 }
 
-// approach runs on the other person. It asks for a shared conversation only if that can matter.
-func approach(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirectResponse, error) {
+// checkAccess runs on the other person. It asks for a shared conversation only if that can matter.
+func checkAccess(v *entity.View, req *pb.ApproachDirectRequest) (*pb.ApproachDirectResponse, error) {
 	if user.IsErased(v) || req.UserId == user.ErasedID {
 		return nil, errDeleted()
 	}
@@ -205,12 +205,12 @@ func sideFor(v entity.Viewer, who user.Requester) (side pb.Side, asks bool) {
 	}
 }
 
-func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
+func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	tellPair(tx, who.UserId, true)
 	return nil
 }
 
-func unblocked(tx *entity.Tx, who *pb.PersonUnblocked) error {
+func onPersonUnblocked(tx *entity.Tx, who *pb.PersonUnblocked) error {
 	tellPair(tx, who.UserId, false)
 	return nil
 }
@@ -225,9 +225,9 @@ func tellPair(tx *entity.Tx, id string, blocked bool) {
 	})
 }
 
-// shut runs on the conversation of the two, whether it exists or not. The caller has blocked or
+// setBlocked runs on the conversation of the two, whether it exists or not. The caller has blocked or
 // unblocked the other person.
-func shut(tx *entity.Tx, req *pb.ShutDirectRequest) (*pb.ShutDirectResponse, error) {
+func setBlocked(tx *entity.Tx, req *pb.ShutDirectRequest) (*pb.ShutDirectResponse, error) {
 	key := accessKey(tx, tx.Caller().User)
 	access := accessRows.Edit(tx, key)
 	if access.Seq >= req.Seq {
@@ -251,17 +251,17 @@ func shut(tx *entity.Tx, req *pb.ShutDirectRequest) (*pb.ShutDirectResponse, err
 	}
 }
 
-func edited(tx *entity.Tx, changed *pb.MessageEdited) error {
+func onMessageEdited(tx *entity.Tx, changed *pb.MessageEdited) error {
 	conversation.InvalidateClosedSides(tx, changed.Seq)
 	return nil
 }
 
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	conversation.InvalidateClosedSides(tx, gone.Seq)
 	return nil
 }
 
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	conversation.InvalidateClosedSides(tx, conversation.FirstDeleted(tx, gone))
 	return nil
 }

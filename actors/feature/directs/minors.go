@@ -10,7 +10,7 @@ import (
 // reviewBatch is the number of dialogs that one Step looks at.
 const reviewBatch = 100
 
-func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) (err error) {
+func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) (err error) {
 	if changed.Rejudged {
 		_, err = review(tx, &pb.ReviewDirectsRequest{})
 	}
@@ -36,8 +36,8 @@ func review(tx *entity.Tx, req *pb.ReviewDirectsRequest) (*pb.ReviewDirectsRespo
 	return &pb.ReviewDirectsResponse{}, nil
 }
 
-// rejudged closes conversations that the user has never answered.
-func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
+// beforeRecheck closes conversations that the user has never answered.
+func beforeRecheck(tx *entity.Tx, req *pb.RejudgeRequest) error {
 	account, _ := user.Accounts.Get(tx)
 	for _, id := range user.FailingRecheck(tx, req, pb.Act_SEND_MESSAGE) {
 		number := tx.DirectNumber(account.GetUserId(), id)
@@ -48,7 +48,7 @@ func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
 	return nil
 }
 
-func wardOff(tx *entity.Tx, req *pb.WardOffRequest) (*pb.WardOffResponse, error) {
+func closeForMinor(tx *entity.Tx, req *pb.WardOffRequest) (*pb.WardOffResponse, error) {
 	info := conversation.Of(tx)
 	minor, here := conversation.Member(tx, req.UserId)
 	if !here || minor.Number != info.Asked && minor.Number != info.Silent {

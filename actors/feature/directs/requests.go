@@ -25,7 +25,7 @@ func mayRequest(v *entity.View, _ *pb.MayRequestRequest) (*pb.MayRequestResponse
 	return &pb.MayRequestResponse{Yes: v.Caller().Key() != "" || !user.DailyQuota(maxRequests.Of(v)).Exhausted(v.Now(), made.GetCountsUntil())}, nil
 }
 
-func requested(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
+func beforeDialogSideChanged(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
 	if req.Asks {
 		spend(tx)
 	}
@@ -129,9 +129,9 @@ func clear(tx *entity.Tx, _ *pb.ClearDirectRequest) (*pb.ClearDirectResponse, er
 	return &pb.ClearDirectResponse{Seq: conversation.Clear(tx, me)}, nil
 }
 
-// sent runs for each message of every conversation, so it first looks only at the conversation's
+// onMessageSent runs for each message of every conversation, so it first looks only at the conversation's
 // own row, which sending has read before.
-func sent(tx *entity.Tx, _ *pb.MessageSent) error {
+func onMessageSent(tx *entity.Tx, _ *pb.MessageSent) error {
 	info := conversation.Of(tx)
 	if info.GetType() != pb.Conversation_DIRECT || info.Asked == 0 && info.Silent == 0 && info.Members == 2 {
 		return nil

@@ -86,8 +86,8 @@ func review(tx *entity.Tx, req *pb.ReviewShelvedRequest) (*pb.ReviewShelvedRespo
 	return &pb.ReviewShelvedResponse{}, reindexNow(tx, req)
 }
 
-// founding leaves the work to the next Step, because a tribe has no settings yet at its first event.
-func founding(tx *entity.Tx, req *pb.CreateTribeRequest) error {
+// beforeCreateTribe leaves the work to the next Step, because a tribe has no settings yet at its first event.
+func beforeCreateTribe(tx *entity.Tx, req *pb.CreateTribeRequest) error {
 	if isListed(req.Visibility) {
 		tx.Continue(&pb.ReviewShelvedRequest{})
 	}
@@ -97,7 +97,7 @@ func founding(tx *entity.Tx, req *pb.CreateTribeRequest) error {
 // reindexNow runs after an event that is emitted when the rows have changed.
 func reindexNow[E entity.Message](tx *entity.Tx, _ E) error {
 	if is := conversation.Of(tx).GetType(); is == pb.Conversation_TRIBE || is == pb.Conversation_CHANNEL {
-		updateDirectory(tx, &pb.Findable{ConversationId: tx.Self().ID}, listingOf(tx))
+		publishListing(tx, &pb.Findable{ConversationId: tx.Self().ID}, listingOf(tx))
 	}
 	return nil
 }

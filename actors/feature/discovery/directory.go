@@ -55,7 +55,7 @@ func timed(hash uint64) uint64 { return ^hash }
 
 func entryAt(place uint64) pb.ShelfEntryKey { return pb.ShelfEntryKey{Entry: place % (1 << rankShift)} }
 
-func file(tx *entity.Tx, req *pb.FileOnShelfRequest) (*pb.FileOnShelfResponse, error) {
+func updateDirectory(tx *entity.Tx, req *pb.FileOnShelfRequest) (*pb.FileOnShelfResponse, error) {
 	what := req.GetWhat()
 	var ask entity.Message = &pb.ShelfKeysRequest{ConversationId: what.GetConversationId(), Seq: what.GetSeq()}
 	if what.GetUser() != 0 {
@@ -105,7 +105,7 @@ func isFull(tx *entity.Tx, holder uint64) bool {
 	return false
 }
 
-func look(v *entity.View, req *pb.LookOnShelfRequest) (*pb.LookOnShelfResponse, error) {
+func scanDirectory(v *entity.View, req *pb.LookOnShelfRequest) (*pb.LookOnShelfResponse, error) {
 	resp := &pb.LookOnShelfResponse{}
 	for _, all := range req.Any {
 		if len(all.Keys) == 0 {

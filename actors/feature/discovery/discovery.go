@@ -20,15 +20,15 @@ import (
 // Feature is discovery and recommendations.
 var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.Command(find),
-	entity.Query(gather),
-	entity.Query(look),
-	entity.Command(file),
+	entity.Query(collect),
+	entity.Query(scanDirectory),
+	entity.Command(updateDirectory),
 	entity.Verify(pb.Kind_NAME, check),
 
 	entity.Query(keys),
 	entity.Query(show),
 	entity.Command(review),
-	entity.Before(founding),
+	entity.Before(beforeCreateTribe),
 	entity.After(reindexNow[*pb.ChannelCreated]),
 	entity.After(reindexNow[*pb.GroupChanged]),
 	entity.After(tribeChanged[*pb.TribeChanged]),
@@ -36,7 +36,7 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.After(tribeChanged[*pb.TribeRestored]),
 	entity.After(reindexNow[*pb.RoleChanged]),
 	entity.After(reindexNow[*pb.AdminsChanged]),
-	entity.After(expired),
+	entity.After(onMessagesExpired),
 	entity.After(postChanged[*pb.GatheringChanged]),
 	entity.After(postChanged[*pb.PostChanged]),
 	entity.After(postChanged[*pb.MessageRevoked]),
@@ -55,10 +55,10 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.After(pageChanged[*pb.ProfileChanged]),
 	entity.After(pageChanged[*pb.PrivacyChanged]),
 	entity.After(pageChanged[*pb.FollowersChanged]),
-	entity.After(agreed),
-	entity.After(withdrawn),
-	entity.After(ageChanged),
-	entity.After(erased),
+	entity.After(onConsentGiven),
+	entity.After(onConsentWithdrawn),
+	entity.After(onAgeChanged),
+	entity.After(onAccountErased),
 
 	entity.Command(recommend),
 	entity.Query(pick),
@@ -108,8 +108,8 @@ func spend(tx *entity.Tx) {
 	tx.Spend(entity.Quota{Every: time.Minute / time.Duration(most-most/2), Burst: max(1, most/2), Refusal: "you have searched very often; wait a few seconds"})
 }
 
-// gather goes by the places of entries, which are keyed hashes. A full page ends at its last result, and not at a hidden hit after it.
-func gather(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverResponse, error) {
+// collect goes by the places of entries, which are keyed hashes. A full page ends at its last result, and not at a hidden hit after it.
+func collect(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverResponse, error) {
 	s, err := parseQuery(req.Sought)
 	if err != nil {
 		return nil, err

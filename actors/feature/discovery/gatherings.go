@@ -62,7 +62,7 @@ func postChanged[E interface {
 }
 
 func indexMeetup(tx *entity.Tx, seq uint64) {
-	updateDirectory(tx, &pb.Findable{ConversationId: tx.Self().ID, Seq: seq}, gatheringListing(tx, seq))
+	publishListing(tx, &pb.Findable{ConversationId: tx.Self().ID, Seq: seq}, gatheringListing(tx, seq))
 }
 
 // tribeChanged runs after an event that may concern all gatherings of a tribe.
@@ -76,8 +76,8 @@ func tribeChanged[E entity.Message](tx *entity.Tx, e E) error {
 	return reindexNow(tx, e)
 }
 
-// expired looks only at the gatherings that have expired: it may run every second, and nobody pays for it.
-func expired(tx *entity.Tx, e *pb.MessagesExpired) error {
+// onMessagesExpired looks only at the gatherings that have expired: it may run every second, and nobody pays for it.
+func onMessagesExpired(tx *entity.Tx, e *pb.MessagesExpired) error {
 	if conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
 		return nil
 	}

@@ -195,8 +195,8 @@ func (s *query) keys(v entity.Viewer, kind pb.Discovered_Kind) (all []uint64) {
 
 var indexed = entity.TableBy[pb.ShelvedKey]()
 
-// updateDirectory tells the shelves if the listing of something in this entity has changed. l is nil if it is not to be found.
-func updateDirectory(tx *entity.Tx, what *pb.Findable, l *listing) {
+// publishListing tells the shelves if the listing of something in this entity has changed. l is nil if it is not to be found.
+func publishListing(tx *entity.Tx, what *pb.Findable, l *listing) {
 	key, keys, row := pb.ShelvedKey{Post: what.Seq}, l.keys(tx), &pb.Shelved{}
 	if len(keys.Keys) > 0 {
 		row = &pb.Shelved{Shelf: keys.Shelf, Rank: keys.Rank, Digest: keyOf(tx, 0, "digest", fmt.Sprint(keys.Keys, keys.Minute))}

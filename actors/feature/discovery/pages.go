@@ -108,11 +108,11 @@ func showPage(v *entity.View, req *pb.ShowDiscoveredPageRequest) (*pb.Discovered
 }
 
 func pageChanged[E entity.Message](tx *entity.Tx, _ E) error {
-	updateDirectory(tx, &pb.Findable{User: tx.Self().ID}, pageListing(tx))
+	publishListing(tx, &pb.Findable{User: tx.Self().ID}, pageListing(tx))
 	return nil
 }
 
-func agreed(tx *entity.Tx, given *pb.ConsentGiven) error {
+func onConsentGiven(tx *entity.Tx, given *pb.ConsentGiven) error {
 	switch {
 	case given.Purpose != listedPage.Name && given.Purpose != recommendPurpose.Name:
 		return nil
@@ -122,7 +122,7 @@ func agreed(tx *entity.Tx, given *pb.ConsentGiven) error {
 	return pageChanged(tx, given)
 }
 
-func withdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
+func onConsentWithdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 	if gone.Purpose == recommendPurpose.Name {
 		dismissed.DeleteAll(tx, nil)
 	}
@@ -132,7 +132,7 @@ func withdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 	return pageChanged(tx, gone)
 }
 
-func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
+func onAgeChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
 	if !user.IsMinor(tx) {
 		return nil
 	}
@@ -142,7 +142,7 @@ func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
 	return user.WithdrawConsent(tx, recommendPurpose)
 }
 
-func erased(tx *entity.Tx, _ *pb.AccountErased) error {
-	updateDirectory(tx, &pb.Findable{User: tx.Self().ID}, nil)
+func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
+	publishListing(tx, &pb.Findable{User: tx.Self().ID}, nil)
 	return nil
 }

@@ -25,23 +25,23 @@ var Feature = entity.Feature{Name: "encounters", Parts: []entity.Part{
 
 	entity.Command(met),
 	entity.Command(reveal),
-	entity.Command(unmeet),
-	entity.Before(otherErased),
+	entity.Command(deleteMeetings),
+	entity.Before(beforeForgetRelation),
 
-	entity.Query(willing),
-	entity.Command(lead),
-	entity.Command(learn),
-	entity.Command(unlearn),
+	entity.Query(mayMeet),
+	entity.Command(linkMeeting),
+	entity.Command(add),
+	entity.Command(remove),
 	entity.Query(list),
 	entity.Command(wave),
-	entity.Command(notice),
+	entity.Command(receiveWave),
 	entity.Command(forget),
-	entity.After(blocked),
+	entity.After(onPersonBlocked),
 
-	entity.After(withdrawn),
-	entity.After(ageChanged),
-	entity.After(erased),
-	entity.Command(unwind),
+	entity.After(onConsentWithdrawn),
+	entity.After(onAgeChanged),
+	entity.After(onAccountErased),
+	entity.Command(deletePage),
 }}
 
 const day = 24 * time.Hour
@@ -89,7 +89,7 @@ func encounter(v entity.Viewer, other entity.Caller) *pb.Encounter {
 	return row
 }
 
-func willing(v *entity.View, req *pb.WillingRequest) (*pb.WillingResponse, error) {
+func mayMeet(v *entity.View, req *pb.WillingRequest) (*pb.WillingResponse, error) {
 	other := v.Person(req.OtherId)
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId || !wants(v, other) {
 		return &pb.WillingResponse{}, nil
@@ -97,7 +97,7 @@ func willing(v *entity.View, req *pb.WillingRequest) (*pb.WillingResponse, error
 	return &pb.WillingResponse{Yes: true, Knows: encounter(v, other) != nil}, nil
 }
 
-func learn(tx *entity.Tx, req *pb.LearnEncounterRequest) (*pb.LearnEncounterResponse, error) {
+func add(tx *entity.Tx, req *pb.LearnEncounterRequest) (*pb.LearnEncounterResponse, error) {
 	if other := tx.Person(req.UserId); wants(&tx.View, other) {
 		recordEncounter(tx, other, req.Part)
 	}
@@ -121,8 +121,8 @@ func putEncounter(tx *entity.Tx, other uint64, row *pb.Encounter) {
 	}
 }
 
-// unlearn withdraws a wave, which may have crossed this tell and counted for the next encounter of the two.
-func unlearn(tx *entity.Tx, req *pb.UnlearnEncounterRequest) (*pb.UnlearnEncounterResponse, error) {
+// remove withdraws a wave, which may have crossed this tell and counted for the next encounter of the two.
+func remove(tx *entity.Tx, req *pb.UnlearnEncounterRequest) (*pb.UnlearnEncounterResponse, error) {
 	if row, _ := known.Get(tx, pb.EncounterKey{User: req.User}); row.GetWaved() {
 		tx.Tell(tx.Person(row.UserId).Ref(), &pb.NoticeWaveRequest{WithdrawnBy: tx.Self().ID})
 	}
@@ -192,8 +192,8 @@ func wave(tx *entity.Tx, req *pb.WaveRequest) (*pb.WaveResponse, error) {
 	return &pb.WaveResponse{Both: row.WavedAtMe}, nil
 }
 
-// notice says nothing unless the user has waved, too.
-func notice(tx *entity.Tx, req *pb.NoticeWaveRequest) (*pb.NoticeWaveResponse, error) {
+// receiveWave says nothing unless the user has waved, too.
+func receiveWave(tx *entity.Tx, req *pb.NoticeWaveRequest) (*pb.NoticeWaveResponse, error) {
 	other := tx.Caller()
 	if req.WithdrawnBy != 0 {
 		row, _ := known.Get(tx, pb.EncounterKey{User: req.WithdrawnBy})
@@ -219,8 +219,8 @@ func forget(tx *entity.Tx, req *pb.ForgetEncounterRequest) (*pb.ForgetEncounterR
 	return &pb.ForgetEncounterResponse{}, nil
 }
 
-// blocked forgets, so that the other person cannot tell the two apart.
-func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
+// onPersonBlocked forgets, so that the other person cannot tell the two apart.
+func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	endEncounter(tx, tx.Person(who.UserId))
 	return nil
 }
@@ -231,22 +231,22 @@ func endEncounter(tx *entity.Tx, other entity.Caller) {
 	}
 }
 
-func withdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
+func onConsentWithdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
 	if said.Purpose == purpose.Name {
 		end(tx)
 	}
 	return nil
 }
 
-func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
+func onAgeChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
 	if user.IsMinor(tx) {
 		end(tx)
 	}
 	return nil
 }
 
-// erased only takes words back. The eraser follows the leads.
-func erased(tx *entity.Tx, _ *pb.AccountErased) error {
+// onAccountErased only takes words back. The eraser follows the leads.
+func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	retractAll(tx)
 	return nil
 }

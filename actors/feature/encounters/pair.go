@@ -102,7 +102,7 @@ func reveal(tx *entity.Tx, req *pb.RevealRequest) (*pb.RevealResponse, error) {
 	return &pb.RevealResponse{}, nil
 }
 
-func lead(tx *entity.Tx, req *pb.LeadToMeetingRequest) (*pb.LeadToMeetingResponse, error) {
+func linkMeeting(tx *entity.Tx, req *pb.LeadToMeetingRequest) (*pb.LeadToMeetingResponse, error) {
 	if putLink(tx, req.User, meeting.Part(req.Part)); !user.Consented(tx, purpose) || user.IsMinor(tx) || wasRetracted(tx, req.Part, req.Word) { // That has changed since they were asked.
 		deleteOnBothSides(tx, req.User)
 	}
@@ -118,7 +118,7 @@ func putLink(tx *entity.Tx, other uint64, part meeting.Part) {
 	links.Put(tx, key, &pb.MeetingLead{At: max(links.Edit(tx, key).At, part.End().UnixMilli())})
 }
 
-func unmeet(tx *entity.Tx, req *pb.UnmeetRequest) (*pb.UnmeetResponse, error) {
+func deleteMeetings(tx *entity.Tx, req *pb.UnmeetRequest) (*pb.UnmeetResponse, error) {
 	deleteOnBothSides(tx, req.User)
 	return &pb.UnmeetResponse{}, nil
 }
@@ -130,7 +130,7 @@ func deleteOnBothSides(tx *entity.Tx, other uint64) {
 	}
 }
 
-func otherErased(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
 	dropAll(tx, req.User)
 	return nil
 }
@@ -150,7 +150,7 @@ func dropAll(tx *entity.Tx, other uint64) bool {
 	return true
 }
 
-func unwind(tx *entity.Tx, _ *pb.UnwindMeetingsRequest) (*pb.UnwindMeetingsResponse, error) {
+func deletePage(tx *entity.Tx, _ *pb.UnwindMeetingsRequest) (*pb.UnwindMeetingsResponse, error) {
 	cleanupPage(tx)
 	return &pb.UnwindMeetingsResponse{}, nil
 }

@@ -25,7 +25,7 @@ var (
 	senders  = entity.TableBy[pb.FileSenderKey]()
 )
 
-func sent(tx *entity.Tx, message *pb.MessageSent) error {
+func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	refs := conversation.Files(message.Content)
 	if len(refs) == 0 {
 		return nil
@@ -40,7 +40,7 @@ func sent(tx *entity.Tx, message *pb.MessageSent) error {
 	return nil
 }
 
-func edited(tx *entity.Tx, change *pb.MessageEdited) error {
+func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
 	message, _ := tx.Event(change.Seq).Body.(*pb.MessageSent)
 	if message.GetContent().GetImage().GetOnce() {
 		return entity.Errorf(entity.Invalid, "only a new message can have a picture that opens once")
@@ -122,14 +122,14 @@ func reserve(tx *entity.Tx, req *pb.ReserveFilesRequest) (*pb.ReserveFilesRespon
 	return &pb.ReserveFilesResponse{}, nil
 }
 
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if row, ok := attached.Get(tx, pb.AttachedKey{Seq: gone.Seq}); ok {
 		detach(tx, gone.Seq, row)
 	}
 	return nil
 }
 
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	from := conversation.FirstDeleted(tx, gone)
 	for key := range attached.ScanRange(tx, pb.AttachedKey{Seq: from}, pb.AttachedKey{Seq: gone.Through + 1}) {
 		tx.Continue(&pb.DetachPageRequest{From: key.Seq, Through: gone.Through})
@@ -150,9 +150,9 @@ func detachPage(tx *entity.Tx, req *pb.DetachPageRequest) (*pb.DetachPageRespons
 	return &pb.DetachPageResponse{}, nil
 }
 
-// forgotten looks for the messages with files of an erased person. They go also where other messages stay,
+// beforeForgetPerson looks for the messages with files of an erased person. They go also where other messages stay,
 // because they have the blur and the name of a file, and a ref that leads to its owner.
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if key := (pb.FileSenderKey{User: req.User}); senders.Has(tx, key) {
 		senders.Delete(tx, key)
 		tx.Continue(&pb.ForgetFilesPageRequest{User: req.User})

@@ -55,7 +55,7 @@ func requireVisibleAt(v *entity.View, at *pb.FilePlace, owner uint64) (name stri
 	return "", nil
 }
 
-func carries(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFileResponse, error) {
+func checkAttachment(v *entity.View, req *pb.CarriesFileRequest) (*pb.CarriesFileResponse, error) {
 	me, message, err := conversation.MessageForDownload(v, req.Seq)
 	switch {
 	case err != nil:

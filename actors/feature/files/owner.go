@@ -211,7 +211,7 @@ func use(tx *entity.Tx, req *pb.UseFileRequest) (*pb.UseFileResponse, error) {
 	return &pb.UseFileResponse{}, nil
 }
 
-func due(tx *entity.Tx, req *pb.FileDueRequest) (*pb.FileDueResponse, error) {
+func expire(tx *entity.Tx, req *pb.FileDueRequest) (*pb.FileDueResponse, error) {
 	key, now := pb.OwnFileKey{Id: req.Id}, tx.Now().UnixMilli()
 	old, ok := user.Files.Get(tx, key)
 	if !ok {
@@ -257,9 +257,9 @@ func avatar(v entity.Viewer) string {
 	return p.GetAvatar()
 }
 
-// portray counts the picture of the profile as a use. That is counted in the next Step, when the profile
+// beforeChangeProfile counts the picture of the profile as a use. That is counted in the next Step, when the profile
 // has changed, because file_life does not apply to it.
-func portray(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
+func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	old := avatar(tx)
 	if req.Avatar == nil || *req.Avatar == old {
 		return nil
@@ -280,8 +280,8 @@ func portray(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	return nil
 }
 
-// erasing deletes the next files of an erased person. The erasure goes on until they have none.
-func erasing(tx *entity.Tx, _ *pb.EraseAccountPageRequest) error {
+// beforeEraseAccountPage deletes the next files of an erased person. The erasure goes on until they have none.
+func beforeEraseAccountPage(tx *entity.Tx, _ *pb.EraseAccountPageRequest) error {
 	if !user.IsErased(tx) {
 		return nil
 	}

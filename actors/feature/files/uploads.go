@@ -133,7 +133,7 @@ func unscanned(v *entity.View, req *pb.UnscannedRequest) (*pb.UnscannedResponse,
 	return resp, nil
 }
 
-func judge(tx *entity.Tx, req *pb.JudgeFileRequest) (*pb.JudgeFileResponse, error) {
+func recordScan(tx *entity.Tx, req *pb.JudgeFileRequest) (*pb.JudgeFileResponse, error) {
 	id, f, err := own(tx, req.Ref)
 	if err != nil || f.State != pb.OwnFile_HELD {
 		return &pb.JudgeFileResponse{}, nil //nolint:nilerr // It was deleted meanwhile, or the answer has come twice.

@@ -12,7 +12,7 @@ import (
 // reviewBatch is the number of friends or requests that one Step looks at.
 const reviewBatch = 100
 
-func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
+func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if changed.Rejudged {
 		tx.Continue(&pb.ReviewFriendsRequest{})
 	}
@@ -40,8 +40,8 @@ func review(tx *entity.Tx, req *pb.ReviewFriendsRequest) (*pb.ReviewFriendsRespo
 	return &pb.ReviewFriendsResponse{}, nil
 }
 
-// rejudged ends friendships and requests. A minor may ask anybody, if they know whom they ask.
-func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
+// beforeRecheck ends friendships and requests. A minor may ask anybody, if they know whom they ask.
+func beforeRecheck(tx *entity.Tx, req *pb.RejudgeRequest) error {
 	for _, id := range user.FailingRecheck(tx, req, pb.Act_SEND_MESSAGE) {
 		other := tx.Person(id)
 		switch p, asked := pending.Get(tx, pb.PendingFriendKey{User: other.Number}); {

@@ -72,8 +72,8 @@ func (p pair) put() {
 	}
 }
 
-// forgotten ends what somebody has with an erased person.
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+// beforeForgetPerson ends what somebody has with an erased person.
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	erased, known := sides.Get(tx, pb.FriendSideKey{User: req.User})
 	if !known {
 		return nil
@@ -116,9 +116,9 @@ func (p pair) tell(to, about string, state pb.FriendChanged_State, request *pb.P
 	p.Tell(entity.User(p.Self().Tenant, to), &pb.FriendToldRequest{UserId: to, OtherId: about, State: state, Request: request})
 }
 
-// told runs on the entity of one of the two. The user may have decided something else meanwhile;
+// syncState runs on the entity of one of the two. The user may have decided something else meanwhile;
 // then the pair has not heard of it yet, and will tell them again.
-func told(tx *entity.Tx, req *pb.FriendToldRequest) (*pb.FriendToldResponse, error) {
+func syncState(tx *entity.Tx, req *pb.FriendToldRequest) (*pb.FriendToldResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}

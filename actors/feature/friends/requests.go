@@ -9,7 +9,7 @@ import (
 	"kith/actors/user"
 )
 
-func ask(tx *entity.Tx, req *pb.AskFriendRequest) (*pb.AskFriendResponse, error) {
+func sendRequest(tx *entity.Tx, req *pb.AskFriendRequest) (*pb.AskFriendResponse, error) {
 	other, err := user.RequireOther(tx, req.UserId)
 	if err != nil {
 		return nil, err
@@ -138,9 +138,9 @@ func deleteRequest(tx *entity.Tx, other uint64) {
 	tx.CancelTimer(key.AppendTo(nil), &pb.EndFriendRequest{})
 }
 
-// end deletes a request that has ended, or the attempts of yesterday. There is no event: devices
+// expireRequest deletes a request that has ended, or the attempts of yesterday. There is no event: devices
 // know when a request ends.
-func end(tx *entity.Tx, req *pb.EndFriendRequest) (*pb.EndFriendResponse, error) {
+func expireRequest(tx *entity.Tx, req *pb.EndFriendRequest) (*pb.EndFriendResponse, error) {
 	if req.User == 0 {
 		if left := recentAttempts(tx); len(left) == 0 {
 			attempts.Delete(tx)
@@ -236,8 +236,8 @@ func unfriend(tx *entity.Tx, other entity.Caller, why pb.DecideFriendRequest_Dec
 	tellPair(tx, other.User, &pb.DecideFriendRequest{Decision: why})
 }
 
-// blocked tells the pair in any case: a request of the other one may be on its way.
-func blocked(tx *entity.Tx, e *pb.PersonBlocked) error {
+// onPersonBlocked tells the pair in any case: a request of the other one may be on its way.
+func onPersonBlocked(tx *entity.Tx, e *pb.PersonBlocked) error {
 	other, err := user.RequireOther(tx, e.UserId)
 	if err == nil {
 		unfriend(tx, other, pb.DecideFriendRequest_BLOCK)
@@ -245,7 +245,7 @@ func blocked(tx *entity.Tx, e *pb.PersonBlocked) error {
 	return err
 }
 
-func unblocked(tx *entity.Tx, e *pb.PersonUnblocked) error {
+func onPersonUnblocked(tx *entity.Tx, e *pb.PersonUnblocked) error {
 	tellPair(tx, e.UserId, &pb.DecideFriendRequest{Decision: pb.DecideFriendRequest_UNBLOCK})
 	return nil
 }

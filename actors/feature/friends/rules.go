@@ -122,8 +122,8 @@ func validateText(all ...string) error {
 	return nil
 }
 
-// knock runs on the entity of whoever is asked.
-func knock(v *entity.View, req *pb.KnockFriendRequest) (*pb.KnockFriendResponse, error) {
+// applyRules runs on the entity of whoever is asked.
+func applyRules(v *entity.View, req *pb.KnockFriendRequest) (*pb.KnockFriendResponse, error) {
 	chosen, err := rulesFor(v, req.UserId)
 	if err != nil {
 		return nil, err

@@ -55,7 +55,7 @@ func closeCalendar(tx *entity.Tx, req *pb.CloseCalendarRequest) (*pb.CloseCalend
 	return &pb.CloseCalendarResponse{}, nil
 }
 
-func dialogLeft(tx *entity.Tx, e *pb.DialogLeft) error {
+func onDialogLeft(tx *entity.Tx, e *pb.DialogLeft) error {
 	endCalendar(tx, e.ConversationId)
 	return nil
 }
@@ -67,16 +67,16 @@ func endCalendar(tx *entity.Tx, tribe uint64) {
 	}
 }
 
-// signedOut ends all calendars when a device is thrown out: whoever had it may have read their addresses.
-func signedOut(tx *entity.Tx, e *pb.DeviceSignedOut) error {
+// onDeviceSignedOut ends all calendars when a device is thrown out: whoever had it may have read their addresses.
+func onDeviceSignedOut(tx *entity.Tx, e *pb.DeviceSignedOut) error {
 	if !e.Replaced && !e.Willing {
 		endCalendars(tx)
 	}
 	return nil
 }
 
-// recognizing does the same for a stranger's device, which may have signed out by then.
-func recognizing(tx *entity.Tx, req *pb.RecognizeDeviceRequest) error {
+// beforeRecognizeDevice does the same for a stranger's device, which may have signed out by then.
+func beforeRecognizeDevice(tx *entity.Tx, req *pb.RecognizeDeviceRequest) error {
 	if req.Stranger {
 		endCalendars(tx)
 	}

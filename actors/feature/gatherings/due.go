@@ -146,7 +146,7 @@ func (g gathering) walk(tx *entity.Tx, req *pb.TellGatheredRequest, dates []uint
 	}
 }
 
-func tellPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredResponse, error) {
+func notifyPage(tx *entity.Tx, req *pb.TellGatheredRequest) (*pb.TellGatheredResponse, error) {
 	g, ok := load(tx, req.Seq)
 	if !ok || len(req.Dates) == 0 || req.Unseat == (req.Why != 0) {
 		return &pb.TellGatheredResponse{}, nil

@@ -14,17 +14,17 @@ import (
 // maxTribesPerBlock bounds the tribes that hear of a block: twice as many as somebody is usually allowed. In others the seats stay.
 const maxTribesPerBlock = 200
 
-func memberLeft(tx *entity.Tx, e *pb.MemberLeft) error {
+func onMemberLeft(tx *entity.Tx, e *pb.MemberLeft) error {
 	m, _ := conversation.Member(tx, e.UserId)
 	release(tx, m, false)
 	return nil
 }
 
-func memberRemoved(tx *entity.Tx, e *pb.MemberRemoved) error {
-	return memberLeft(tx, &pb.MemberLeft{UserId: e.UserId})
+func onMemberRemoved(tx *entity.Tx, e *pb.MemberRemoved) error {
+	return onMemberLeft(tx, &pb.MemberLeft{UserId: e.UserId})
 }
 
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if conversation.HasPosts(tx) {
 		m, _ := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
 		release(tx, m, true)
@@ -55,16 +55,16 @@ func (d date) releaseSeat(tx *entity.Tx, member uint32) {
 	}
 }
 
-// readersChanged takes the seats of those for whom a gathering is not any more.
-func readersChanged(tx *entity.Tx, e *pb.PostChanged) error {
+// onPostChanged takes the seats of those for whom a gathering is not any more.
+func onPostChanged(tx *entity.Tx, e *pb.PostChanged) error {
 	if g, ok := load(tx, e.Seq); ok && conversation.IsRestrictedPost(tx, e.Seq) {
 		g.removeNonReaders(tx)
 	}
 	return nil
 }
 
-// blocked runs on a user. After a block two people cannot read each other's gatherings, so they could not give back their seats.
-func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
+// onPersonBlocked runs on a user. After a block two people cannot read each other's gatherings, so they could not give back their seats.
+func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	left := maxTribesPerBlock
 	for key := range user.Tribes.Scan(tx, nil) {
 		if left--; left < 0 {
@@ -75,7 +75,7 @@ func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	return nil
 }
 
-func part(tx *entity.Tx, req *pb.PartRequest) (*pb.PartResponse, error) {
+func applyBlock(tx *entity.Tx, req *pb.PartRequest) (*pb.PartResponse, error) {
 	me, _ := conversation.Member(tx, tx.Caller().User)
 	other, _ := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
 	if me == nil || other == nil {
@@ -110,11 +110,11 @@ func abandon(tx *entity.Tx, req *pb.AbandonGatheringRequest) (*pb.AbandonGatheri
 	return &pb.AbandonGatheringResponse{}, nil
 }
 
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
-	return expired(tx, &pb.MessagesExpired{From: gone.Seq, Through: gone.Seq})
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+	return onMessagesExpired(tx, &pb.MessagesExpired{From: gone.Seq, Through: gone.Seq})
 }
 
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	if conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
 		return nil
 	}

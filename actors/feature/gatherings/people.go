@@ -23,7 +23,7 @@ const (
 // codeAlphabet is Crockford's: it has no letters that look like digits.
 const codeAlphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
-func people(v *entity.View, req *pb.GatheringPeopleRequest) (*pb.GatheringPeopleResponse, error) {
+func attendees(v *entity.View, req *pb.GatheringPeopleRequest) (*pb.GatheringPeopleResponse, error) {
 	me, err := conversation.RequireMember(v)
 	if err != nil {
 		return nil, err
@@ -68,8 +68,8 @@ func isAttendeeVisible(v *entity.View, id string) bool {
 	return seen(false) || conversation.AcquaintedIn(v, v.Self().ID, id) && seen(true) // Most people show themselves to everybody.
 }
 
-// seen runs on somebody who comes. The list says where they will be, so a minor is in it only for people whom they know.
-func seen(v *entity.View, req *pb.SeenAtGatheringRequest) (*pb.SeenAtGatheringResponse, error) {
+// maySeeAttendee runs on somebody who comes. The list says where they will be, so a minor is in it only for people whom they know.
+func maySeeAttendee(v *entity.View, req *pb.SeenAtGatheringRequest) (*pb.SeenAtGatheringResponse, error) {
 	may := user.May(v, user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted}, pb.Act_SEE_PROFILE).Allowed
 	return &pb.SeenAtGatheringResponse{Yes: may && !user.IsErased(v) && (!user.IsMinor(v) || user.IsClose(v, v.Caller()))}, nil
 }

@@ -168,7 +168,7 @@ func reviewInvitations(tx *entity.Tx, leaving *pb.Member) {
 	}
 }
 
-func void(tx *entity.Tx, req *pb.VoidInvitationsRequest) (*pb.VoidInvitationsResponse, error) {
+func voidInvitations(tx *entity.Tx, req *pb.VoidInvitationsRequest) (*pb.VoidInvitationsResponse, error) {
 	rows := 0
 	for key, row := range invitedPeople.ScanAfter(tx, nil, pb.InvitedPersonKey{User: req.After}) {
 		if row.By != 0 && !anyMayInvite(tx, append([]uint32{row.By}, row.Earlier...)) {
@@ -274,8 +274,8 @@ func invitations(v *entity.View, _ *pb.InvitationsRequest) (*pb.InvitationsRespo
 	return resp, nil
 }
 
-// inviterBlocked ends the invitations from somebody whom the user has just blocked.
-func inviterBlocked(tx *entity.Tx, said *pb.PersonBlocked) error {
+// onPersonBlocked ends the invitations from somebody whom the user has just blocked.
+func onPersonBlocked(tx *entity.Tx, said *pb.PersonBlocked) error {
 	drop(tx, func(by string) bool { return by == said.UserId })
 	return nil
 }

@@ -78,9 +78,9 @@ func filterAddable(tx *entity.Tx, users []string, via uint64) (willing []string,
 	return conversation.Addable(tx, absent, shared.UserIds), nil
 }
 
-// vouch returns a page of the people who are in a conversation with the caller. It refuses
+// membersToInvite returns a page of the people who are in a conversation with the caller. It refuses
 // channels, because their subscribers do not know each other.
-func vouch(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, error) {
+func membersToInvite(v *entity.View, req *pb.VouchRequest) (*pb.VouchResponse, error) {
 	me, err := conversation.RequireMember(v)
 	switch most := conversation.MaxInvites.Of(v); {
 	case err != nil:

@@ -170,8 +170,8 @@ func reviewLinks(tx *entity.Tx) {
 	}
 }
 
-// permitted runs when the permissions may have changed, also by Tribes.Change.
-func permitted(tx *entity.Tx, _ *pb.GroupChanged) error {
+// onGroupChanged runs when the permissions may have changed, also by Tribes.Change.
+func onGroupChanged(tx *entity.Tx, _ *pb.GroupChanged) error {
 	reviewInviters(tx)
 	return nil
 }

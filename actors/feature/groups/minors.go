@@ -9,9 +9,9 @@ import (
 	"kith/actors/user"
 )
 
-// ageChanged names those who have invited the user. Whom the user has invited, and who has added whom, is known
+// onAgeChanged names those who have invited the user. Whom the user has invited, and who has added whom, is known
 // to the conversations.
-func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
+func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if !changed.Rejudged {
 		return nil
 	}
@@ -77,8 +77,8 @@ func reviewAdded(tx *entity.Tx, req *pb.ReviewAddedRequest) (*pb.ReviewAddedResp
 	return &pb.ReviewAddedResponse{}, nil
 }
 
-// rejudged ends the user's invitations from some people, and takes back that these have added them.
-func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
+// beforeRecheck ends the user's invitations from some people, and takes back that these have added them.
+func beforeRecheck(tx *entity.Tx, req *pb.RejudgeRequest) error {
 	unfit := user.FailingRecheck(tx, req, pb.Act_INVITE)
 	if len(unfit) > 0 {
 		drop(tx, func(by string) bool { return slices.Contains(unfit, by) })
@@ -107,9 +107,9 @@ func undoAdding(tx *entity.Tx, req *pb.UndoAddingRequest) (*pb.UndoAddingRespons
 	return &pb.UndoAddingResponse{}, nil
 }
 
-// withdraw looks to the others as if the minor had left. If they were made the owner and there is no heir,
+// removeMinor looks to the others as if the minor had left. If they were made the owner and there is no heir,
 // the conversation is dissolved.
-func withdraw(tx *entity.Tx, req *pb.WithdrawMinorRequest) (*pb.WithdrawMinorResponse, error) {
+func removeMinor(tx *entity.Tx, req *pb.WithdrawMinorRequest) (*pb.WithdrawMinorResponse, error) {
 	minor, here := conversation.Member(tx, req.UserId)
 	if !here || conversation.IsActiveMember(tx, req.UserId) {
 		return &pb.WithdrawMinorResponse{}, nil

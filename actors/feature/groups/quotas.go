@@ -39,7 +39,7 @@ func addsTooOften(v *entity.View) bool {
 		user.DailyQuota(strangerQuotaFactor*maxAdded.Of(v)).Exhausted(v.Now(), all.GetAddedUntil()) && !user.IsClose(v, v.Caller()))
 }
 
-func added(tx *entity.Tx, said *pb.DialogJoined) error {
+func onDialogJoined(tx *entity.Tx, said *pb.DialogJoined) error {
 	by := tx.Caller()
 	if said.Peer != "" || said.PageOf != "" || by.User == "" || by.Ref() == tx.Self() || by.Key() != "" {
 		return nil

@@ -96,11 +96,11 @@ func sanctionEnds(tx *entity.Tx, req *pb.SanctionEndsRequest) (*pb.SanctionEndsR
 // ended reports whether a time in Unix milliseconds has come. 0 is never.
 func ended(v entity.Viewer, until int64) bool { return until != 0 && until <= v.Now().UnixMilli() }
 
-// sent and edited are the one door for the rights over content, whichever feature sends it.
-func sent(tx *entity.Tx, message *pb.MessageSent) error {
+// onMessageSent and edited are the one door for the rights over content, whichever feature sends it.
+func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	return conversation.RequireContent(tx, message.Content)
 }
 
-func edited(tx *entity.Tx, change *pb.MessageEdited) error {
-	return sent(tx, tx.Event(change.Seq).Body.(*pb.MessageSent))
+func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
+	return onMessageSent(tx, tx.Event(change.Seq).Body.(*pb.MessageSent))
 }

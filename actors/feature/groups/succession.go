@@ -16,9 +16,9 @@ const maxSuccessorsScanned = 500
 // maxSuccessorsAsked is the number of possible heirs who are asked whether they have blocked the owner.
 const maxSuccessorsAsked = 20
 
-// forgotten lets an erased person leave. If they were the owner and there is no heir, the conversation
+// beforeForgetPerson lets an erased person leave. If they were the owner and there is no heir, the conversation
 // is dissolved.
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	info := conversation.Of(tx)
 	if conversation.IsManaged(info) {
 		tx.CancelTimer(pb.BanKey{User: req.User}.AppendTo(nil), &pb.SanctionEndsRequest{})

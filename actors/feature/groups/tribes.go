@@ -6,9 +6,9 @@ import (
 	"kith/actors/pb"
 )
 
-// takeOut looks to the others as if the member had left. If they are the owner and there is no heir,
+// evict looks to the others as if the member had left. If they are the owner and there is no heir,
 // the conversation is dissolved.
-func takeOut(tx *entity.Tx, req *pb.TakeOutRequest) (*pb.TakeOutResponse, error) {
+func evict(tx *entity.Tx, req *pb.TakeOutRequest) (*pb.TakeOutResponse, error) {
 	row, known := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
 	if !known {
 		return &pb.TakeOutResponse{}, nil

@@ -84,7 +84,7 @@ func formatCode(n uint64) string {
 	return string(code)
 }
 
-func offer(tx *entity.Tx, req *pb.OfferGuardianRequest) (*pb.OfferGuardianResponse, error) {
+func storeCode(tx *entity.Tx, req *pb.OfferGuardianRequest) (*pb.OfferGuardianResponse, error) {
 	codes.Put(tx, &pb.GuardianCode{UserId: req.UserId, DeviceId: req.DeviceId, ExpiresAt: req.ExpiresAt})
 	return &pb.OfferGuardianResponse{}, nil
 }

@@ -6,8 +6,8 @@ import (
 	"kith/actors/user"
 )
 
-// erased tells the guardian and the wards of an erased person.
-func erased(tx *entity.Tx, _ *pb.AccountErased) error {
+// onAccountErased tells the guardian and the wards of an erased person.
+func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	t := tx.Self().Tenant
 	if g, ok := user.Guardians.Get(tx); ok {
 		user.PropagateErasure(tx, entity.User(t, g.UserId))
@@ -18,9 +18,9 @@ func erased(tx *entity.Tx, _ *pb.AccountErased) error {
 	return nil
 }
 
-// relativeErased ends what the user has with an erased person, as their guardian or as their ward.
+// beforeForgetRelation ends what the user has with an erased person, as their guardian or as their ward.
 // A minor then needs another guardian.
-func relativeErased(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
 	if key := (pb.GuardedMinorKey{User: req.User}); wards.Has(tx, key) {
 		wards.Delete(tx, key)
 		tx.Emit(&pb.WardsChanged{})

@@ -17,23 +17,23 @@ import (
 // Feature is the feature of guardians.
 var Feature = entity.Feature{Name: "guardians", Parts: []entity.Part{
 	entity.Command(invite),
-	entity.Command(offer),
+	entity.Command(storeCode),
 	entity.Query(show),
 	entity.Command(accept),
 	entity.Query(check),
 	entity.After(endCode[*pb.PersonBlocked]),
 	entity.After(endCode[*pb.DeviceSignedOut]),
 
-	entity.Command(guard),
-	entity.Command(ward),
+	entity.Command(setGuardian),
+	entity.Command(setWard),
 	entity.Command(allow),
 	entity.Command(withdraw),
 	entity.Query(list),
-	entity.After(grown),
-	entity.After(younger),
-	entity.After(posed),
-	entity.After(erased),
-	entity.Before(relativeErased),
+	entity.After(endIfOldEnough),
+	entity.After(resignIfMinor),
+	entity.After(recheckWards),
+	entity.After(onAccountErased),
+	entity.Before(beforeForgetRelation),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{"purposes": {"contacts"}},
 }}
@@ -45,8 +45,8 @@ const maxWards = 20
 // wards has the minors whose guardian the user is.
 var wards = entity.TableBy[pb.GuardedMinorKey]()
 
-// guard runs on the minor. The caller is the guardian, or somebody who was it.
-func guard(tx *entity.Tx, req *pb.GuardRequest) (*pb.GuardResponse, error) {
+// setGuardian runs on the minor. The caller is the guardian, or somebody who was it.
+func setGuardian(tx *entity.Tx, req *pb.GuardRequest) (*pb.GuardResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
@@ -94,8 +94,8 @@ func release(tx *entity.Tx, guardian, minor string) {
 	tx.Tell(entity.User(tx.Self().Tenant, guardian), &pb.WardRequest{UserId: guardian, WardId: minor, Ends: true})
 }
 
-// grown ends the guardianship when the minor is old enough.
-func grown(tx *entity.Tx, _ *pb.AgeChanged) error {
+// endIfOldEnough ends the guardianship when the minor is old enough.
+func endIfOldEnough(tx *entity.Tx, _ *pb.AgeChanged) error {
 	guardian, ok := user.Guardians.Get(tx)
 	account, _ := user.Accounts.Get(tx)
 	if !ok || user.NeedsGuardian(tx) {
@@ -107,8 +107,8 @@ func grown(tx *entity.Tx, _ *pb.AgeChanged) error {
 	return nil
 }
 
-// younger ends the guardianships of somebody who has turned out to be a minor.
-func younger(tx *entity.Tx, _ *pb.AgeChanged) error {
+// resignIfMinor ends the guardianships of somebody who has turned out to be a minor.
+func resignIfMinor(tx *entity.Tx, _ *pb.AgeChanged) error {
 	if !user.IsMinor(tx) {
 		return nil
 	}
@@ -125,8 +125,8 @@ func younger(tx *entity.Tx, _ *pb.AgeChanged) error {
 	return nil
 }
 
-// posed names the wards of somebody whose age was wrong. They stay their guardian, or the wards could not use the server.
-func posed(tx *entity.Tx, changed *pb.AgeChanged) error {
+// recheckWards names the wards of somebody whose age was wrong. They stay their guardian, or the wards could not use the server.
+func recheckWards(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if !changed.Rejudged || user.IsMinor(tx) {
 		return nil
 	}
@@ -138,8 +138,8 @@ func posed(tx *entity.Tx, changed *pb.AgeChanged) error {
 	return nil
 }
 
-// ward runs on the guardian. Only the minor's entity sends it, so the last one is right.
-func ward(tx *entity.Tx, req *pb.WardRequest) (*pb.WardResponse, error) {
+// setWard runs on the guardian. Only the minor's entity sends it, so the last one is right.
+func setWard(tx *entity.Tx, req *pb.WardRequest) (*pb.WardResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}

@@ -19,26 +19,26 @@ import (
 var Feature = entity.Feature{Name: "live", Parts: []entity.Part{
 	entity.Command(start),
 	entity.Command(stop),
-	entity.Command(endTold),
-	entity.After(revoked),
-	entity.After(expired),
-	entity.After(left[*pb.MemberLeft]),
-	entity.After(left[*pb.MemberRemoved]),
-	entity.After(endsAll[*pb.GroupDissolved]),
-	entity.After(endsAll[*pb.BecameLarge]),
-	entity.Before(shut),
-	entity.Before(forgotten),
+	entity.Command(endByTell),
+	entity.After(onMessageRevoked),
+	entity.After(onMessagesExpired),
+	entity.After(onMemberExit[*pb.MemberLeft]),
+	entity.After(onMemberExit[*pb.MemberRemoved]),
+	entity.After(endAllShares[*pb.GroupDissolved]),
+	entity.After(endAllShares[*pb.BecameLarge]),
+	entity.Before(beforeSetDirectBlocked),
+	entity.Before(beforeForgetPerson),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 
 	entity.Command(move),
-	entity.Query(now),
+	entity.Query(list),
 
 	entity.Query(mayStart),
 	entity.Command(note),
 	entity.Query(viewers),
 	entity.Query(own),
-	entity.After(withdrawn),
-	entity.After(signedOut),
+	entity.After(onConsentWithdrawn),
+	entity.After(onDeviceSignedOut),
 	entity.After(endOwnShares[*pb.UserRestricted]),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{"seconds": {"60", "900"}, "near_m": {"0", "500"}},
@@ -112,7 +112,7 @@ func stop(tx *entity.Tx, req *pb.StopLiveRequest) (*pb.StopLiveResponse, error) 
 	return &pb.StopLiveResponse{}, nil
 }
 
-func endTold(tx *entity.Tx, req *pb.EndLiveRequest) (*pb.EndLiveResponse, error) {
+func endByTell(tx *entity.Tx, req *pb.EndLiveRequest) (*pb.EndLiveResponse, error) {
 	for key, row := range shares.Scan(tx, pb.LiveShareBySeq(req.Seq)) {
 		if s := (share{key, row}); req.IfOver && !s.isExpired(tx) {
 			s.setTimer(tx)
@@ -170,19 +170,19 @@ func endOf(tx *entity.Tx, m *pb.Member) {
 	endIf(tx, func(s share) bool { return s.Member == m.GetNumber() })
 }
 
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	for key, row := range shares.Scan(tx, pb.LiveShareBySeq(gone.Seq)) {
 		share{key, row}.end(tx)
 	}
 	return nil
 }
 
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	endIf(tx, func(s share) bool { return gone.From <= s.Seq && s.Seq <= gone.Through })
 	return nil
 }
 
-func left[E interface {
+func onMemberExit[E interface {
 	entity.Message
 	GetUserId() string
 }](tx *entity.Tx, who E) error {
@@ -191,21 +191,21 @@ func left[E interface {
 	return nil
 }
 
-func endsAll[E entity.Message](tx *entity.Tx, _ E) error {
+func endAllShares[E entity.Message](tx *entity.Tx, _ E) error {
 	endIf(tx, func(share) bool { return true })
 	return nil
 }
 
-// shut ends the live location of somebody who blocks the other person of a direct conversation, to whom it looks like
+// beforeSetDirectBlocked ends the live location of somebody who blocks the other person of a direct conversation, to whom it looks like
 // a Stop. That of the other person goes on for nobody: its end would tell them of the block.
-func shut(tx *entity.Tx, req *pb.ShutDirectRequest) error {
+func beforeSetDirectBlocked(tx *entity.Tx, req *pb.ShutDirectRequest) error {
 	if m, _ := conversation.Member(tx, tx.Caller().User); req.Blocked {
 		endOf(tx, m)
 	}
 	return nil
 }
 
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	m, _ := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
 	endOf(tx, m)
 	return nil

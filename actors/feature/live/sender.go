@@ -109,15 +109,15 @@ func endOwnShares[E entity.Message](tx *entity.Tx, _ E) error {
 	return nil
 }
 
-func withdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
+func onConsentWithdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
 	if said.Purpose != purpose.Name {
 		return nil
 	}
 	return endOwnShares(tx, said)
 }
 
-// signedOut ends what a device can no longer keep true. It may have been a thief's.
-func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
+// onDeviceSignedOut ends what a device can no longer keep true. It may have been a thief's.
+func onDeviceSignedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	for key, row := range owned.Scan(tx, nil) {
 		if row.Device == out.DeviceId || out.DeviceId == "" && row.Device != out.KeptDeviceId {
 			endOwnShare(tx, key, row.Seq)

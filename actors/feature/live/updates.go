@@ -173,9 +173,9 @@ func isActive(v entity.Viewer, seq uint64) bool {
 	return shares.Any(v, pb.LiveShareBySeq(seq))
 }
 
-// now asks each sender, so that a withdrawn consent, a block and a rule count from their replies on. Whoever is left
+// list asks each sender, so that a withdrawn consent, a block and a rule count from their replies on. Whoever is left
 // out gets what everybody gets before the first point.
-func now(v *entity.View, _ *pb.LiveNowRequest) (*pb.LiveNowResponse, error) {
+func list(v *entity.View, _ *pb.LiveNowRequest) (*pb.LiveNowResponse, error) {
 	me, err := conversation.RequireMember(v)
 	if err != nil {
 		return nil, err

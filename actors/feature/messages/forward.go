@@ -92,7 +92,7 @@ func forward(tx *entity.Tx, req *pb.ForwardRequest) (*pb.ForwardResponse, error)
 // fetchOriginals gets the messages from their conversation, which may be this one.
 func fetchOriginals(tx *entity.Tx, req *pb.LendRequest) (*pb.LendResponse, error) {
 	if req.ConversationId == tx.Self().ID {
-		return lend(tx, req)
+		return readForForward(tx, req)
 	}
 	return entity.Ask[*pb.LendResponse](tx, req)
 }
@@ -115,7 +115,7 @@ func attributableAuthors(tx *entity.Tx, messages []*pb.ForwardedMessage) (named 
 	return named
 }
 
-func bound(v *entity.View, req *pb.BoundRequest) (*pb.BoundResponse, error) {
+func isProtected(v *entity.View, req *pb.BoundRequest) (*pb.BoundResponse, error) {
 	me, err := conversation.RequireReader(v)
 	if err != nil && !conversation.HasPosts(v) { // A thread also asks for visitors.
 		return nil, err
@@ -127,13 +127,13 @@ func bound(v *entity.View, req *pb.BoundRequest) (*pb.BoundResponse, error) {
 	return resp, nil
 }
 
-// mayName runs on the author.
-func mayName(v *entity.View, _ *pb.MayNameRequest) (*pb.MayNameResponse, error) {
+// mayAttribute runs on the author.
+func mayAttribute(v *entity.View, _ *pb.MayNameRequest) (*pb.MayNameResponse, error) {
 	other := user.Requester{Caller: v.Caller(), Acquainted: user.HasDirect(v, v.Caller())}
 	return &pb.MayNameResponse{Yes: user.May(v, other, pb.Act_CREDIT).Allowed}, nil
 }
 
-func lend(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, error) {
+func readForForward(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, error) {
 	if _, err := conversation.RequireReader(v); err != nil {
 		return nil, err
 	}
@@ -165,7 +165,7 @@ func lend(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, error) {
 
 // copyOf returns a message as the caller forwards it. If the message is itself a copy, only
 // the conversation of the original can count how often the caller has forwarded it.
-// forwardTaken enforces the limit there.
+// recordCopies enforces the limit there.
 func copyOf(v entity.Viewer, seq uint64, reach entity.ReadScope) (*pb.ForwardedMessage, error) {
 	message, sent, err := conversation.MessageWithin(v, seq, reach)
 	if err != nil {
@@ -214,10 +214,10 @@ func tellConversation(tx *entity.Tx, conversationID uint64, req entity.Message) 
 	}
 }
 
-// forwardTaken runs in the conversation of the originals, and stores where the new copies are. The
+// recordCopies runs in the conversation of the originals, and stores where the new copies are. The
 // caller is the person who made them, who may not be a member here. If an original no
 // longer exists, or the caller has forwarded it too often, its copy is revoked.
-func forwardTaken(tx *entity.Tx, req *pb.ForwardTakenRequest) (*pb.ForwardTakenResponse, error) {
+func recordCopies(tx *entity.Tx, req *pb.ForwardTakenRequest) (*pb.ForwardTakenResponse, error) {
 	var refused []*pb.ForwardedCopy
 	for i, seq := range req.Seqs {
 		if row := copies.Edit(tx, copiesKey(tx, seq)); !mayHaveCopies(tx, seq) || len(row.Copies) >= maxCopies {
@@ -259,9 +259,9 @@ func wasCleared(v entity.Viewer, seq uint64) bool {
 	return ok && row.From <= seq && seq <= row.Through
 }
 
-// takeBack runs in the conversation of some copies, and revokes them. The events do not name
+// revokeCopies runs in the conversation of some copies, and revokes them. The events do not name
 // the person who revoked the original, because they may not be a member here.
-func takeBack(tx *entity.Tx, req *pb.TakeBackRequest) (*pb.TakeBackResponse, error) {
+func revokeCopies(tx *entity.Tx, req *pb.TakeBackRequest) (*pb.TakeBackResponse, error) {
 	for _, seq := range req.Seqs {
 		switch {
 		case !req.OnlyName:
@@ -275,7 +275,7 @@ func takeBack(tx *entity.Tx, req *pb.TakeBackRequest) (*pb.TakeBackResponse, err
 	return &pb.TakeBackResponse{}, nil
 }
 
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if key := (pb.ForwardedFromKey{Seq: gone.Seq}); copiedFrom.Has(tx, key) {
 		copiedFrom.Delete(tx, key)
 	}
@@ -285,16 +285,16 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	return nil
 }
 
-// narrowed takes back the copies of a post that is for fewer people now.
-func narrowed(tx *entity.Tx, changed *pb.PostChanged) error {
+// onPostChanged takes back the copies of a post that is for fewer people now.
+func onPostChanged(tx *entity.Tx, changed *pb.PostChanged) error {
 	if conversation.IsRestrictedPost(tx, changed.Seq) {
 		revokeAllCopies(tx, changed.Seq, changed.Seq)
 	}
 	return nil
 }
 
-// expired takes back all copies, also of what somebody with a closed side keeps. Otherwise a block would make them last for ever.
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+// onMessagesExpired takes back all copies, also of what somebody with a closed side keeps. Otherwise a block would make them last for ever.
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	if deleted := conversation.FirstDeleted(tx, gone); deleted > gone.From {
 		row := ended.Edit(tx)
 		row.From, row.Through = min(cmp.Or(row.From, gone.From), gone.From), max(row.Through, deleted-1)
@@ -313,7 +313,7 @@ func revokeAllCopies(tx *entity.Tx, from, through uint64) {
 	}
 }
 
-func takeBackPage(tx *entity.Tx, req *pb.TakeBackPageRequest) (*pb.TakeBackPageResponse, error) {
+func revokeCopiesPage(tx *entity.Tx, req *pb.TakeBackPageRequest) (*pb.TakeBackPageResponse, error) {
 	var found []*pb.ForwardedCopy
 	looked := 0
 	for key, row := range copies.ScanRange(tx, pb.ForwardedCopiesKey{Seq: req.From}, pb.ForwardedCopiesKey{Seq: req.Through + 1}) {
@@ -328,9 +328,9 @@ func takeBackPage(tx *entity.Tx, req *pb.TakeBackPageRequest) (*pb.TakeBackPageR
 	return &pb.TakeBackPageResponse{}, nil
 }
 
-// forgotten looks for copies of an erased person's messages. They name their author, and may have
+// beforeForgetPerson looks for copies of an erased person's messages. They name their author, and may have
 // outlived their original.
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if m, ok := conversation.Members.Get(tx, pb.MemberKey{User: req.User}); ok {
 		if copies.Any(tx, nil) {
 			tx.Continue(&pb.DisownPageRequest{Member: m.Number})
@@ -339,7 +339,7 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
-func disownPage(tx *entity.Tx, req *pb.DisownPageRequest) (*pb.DisownPageResponse, error) {
+func eraseCopiesPage(tx *entity.Tx, req *pb.DisownPageRequest) (*pb.DisownPageResponse, error) {
 	var found []*pb.ForwardedCopy
 	looked := 0
 	for key, row := range copies.ScanAfter(tx, nil, pb.ForwardedCopiesKey{Seq: req.Seq, User: req.User}) {

@@ -27,17 +27,17 @@ var Feature = entity.Feature{Name: "messages", Parts: []entity.Part{
 	entity.Query(limits),
 
 	entity.Command(forward),
-	entity.Query(func(v *entity.View, req *pb.LendRequest) (*pb.LendResponse, error) { return lend(v, req) }),
-	entity.Query(bound),
-	entity.Query(mayName),
-	entity.Command(forwardTaken),
-	entity.Command(takeBack),
-	entity.Command(takeBackPage),
-	entity.Before(forgotten),
-	entity.Command(disownPage),
-	entity.After(revoked),
-	entity.After(expired),
-	entity.After(narrowed),
+	entity.Query(func(v *entity.View, req *pb.LendRequest) (*pb.LendResponse, error) { return readForForward(v, req) }),
+	entity.Query(isProtected),
+	entity.Query(mayAttribute),
+	entity.Command(recordCopies),
+	entity.Command(revokeCopies),
+	entity.Command(revokeCopiesPage),
+	entity.Before(beforeForgetPerson),
+	entity.Command(eraseCopiesPage),
+	entity.After(onMessageRevoked),
+	entity.After(onMessagesExpired),
+	entity.After(onPostChanged),
 }, SimHints: entity.SimHints{Values: map[string][]string{"reason": {""}, "auto_delete_seconds": {"0"}}}}
 
 func send(tx *entity.Tx, req *pb.SendRequest) (*pb.SendResponse, error) {

@@ -12,7 +12,7 @@ import (
 // Feature is the privacy settings of a conversation.
 var Feature = entity.Feature{Name: "modes", Parts: []entity.Part{
 	entity.Command(setDiscreet),
-	entity.Command(chosen),
+	entity.Command(syncDiscreet),
 	entity.Command(setProtected),
 }}
 
@@ -29,7 +29,7 @@ func setDiscreet(tx *entity.Tx, req *pb.SetDiscreetRequest) (*pb.SetDiscreetResp
 	return &pb.SetDiscreetResponse{}, nil
 }
 
-func chosen(tx *entity.Tx, req *pb.DiscreetChosenRequest) (*pb.DiscreetChosenResponse, error) {
+func syncDiscreet(tx *entity.Tx, req *pb.DiscreetChosenRequest) (*pb.DiscreetChosenResponse, error) {
 	tx.Emit(&pb.DialogChanged{ConversationId: req.ConversationId})
 	return &pb.DiscreetChosenResponse{}, nil
 }

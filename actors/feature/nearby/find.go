@@ -24,7 +24,7 @@ const (
 
 var districtUsers = entity.TableBy[pb.StandingKey]()
 
-func stand(tx *entity.Tx, req *pb.StandRequest) (*pb.StandResponse, error) {
+func updateDistrict(tx *entity.Tx, req *pb.StandRequest) (*pb.StandResponse, error) {
 	if key := (pb.StandingKey{Area: geo.Area(req.Area).Order(), User: req.User}); req.UserId == "" {
 		districtUsers.Delete(tx, key)
 	} else {
@@ -64,8 +64,8 @@ func firstArea(v *entity.View, first, last uint64) uint64 {
 	return 0
 }
 
-// one runs on the user who is looked at, so they are in no answer from the commit on in which they hide.
-func one(v *entity.View, req *pb.OneNearbyRequest) (*pb.OneNearbyResponse, error) {
+// getArea runs on the user who is looked at, so they are in no answer from the commit on in which they hide.
+func getArea(v *entity.View, req *pb.OneNearbyRequest) (*pb.OneNearbyResponse, error) {
 	row := currentRow(v)
 	if account, _ := user.Accounts.Get(v); row == nil || account.GetUserId() != req.UserId || requireAllowed(v) != nil || !user.MayKnowWhere(v, v.Caller()) {
 		return &pb.OneNearbyResponse{}, nil

@@ -140,14 +140,14 @@ func matched(v *entity.View) []string {
 	return nil
 }
 
-func matchingWithdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
+func dropInterestsOnConsentWithdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
 	if said.Purpose == interestsPurpose.Name {
 		putInterests(tx, nil, interests.Edit(tx).Paused)
 	}
 	return nil
 }
 
-func tooYoungToMatch(tx *entity.Tx, _ *pb.AgeChanged) error {
+func dropInterestsOnAgeChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
 	if user.IsMinor(tx) {
 		putInterests(tx, nil, interests.Edit(tx).Paused)
 	}

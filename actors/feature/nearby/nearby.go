@@ -23,25 +23,25 @@ var Feature = entity.Feature{Name: "nearby", Parts: []entity.Part{
 	entity.Command(show),
 	entity.Command(move),
 	entity.Command(hide),
-	entity.Command(settle),
+	entity.Command(tick),
 	entity.Query(state),
-	entity.After(withdrawn),
-	entity.After(signedOut),
-	entity.After(ageChanged),
-	entity.After(ends[*pb.UserRestricted]),
-	entity.After(ends[*pb.AccountErased]),
+	entity.After(hideOnConsentWithdrawn),
+	entity.After(onDeviceSignedOut),
+	entity.After(hideOnAgeChanged),
+	entity.After(hideOnEvent[*pb.UserRestricted]),
+	entity.After(hideOnEvent[*pb.AccountErased]),
 
 	entity.Kind(pb.Kind_CELL, entity.WithoutLog(nil)),
-	entity.Command(stand),
+	entity.Command(updateDistrict),
 	entity.Query(around),
-	entity.Query(one),
+	entity.Query(getArea),
 	entity.Query(find),
 
 	entity.Command(setInterests),
 	entity.Command(pauseInterests),
 	entity.Query(getInterests),
-	entity.After(matchingWithdrawn),
-	entity.After(tooYoungToMatch),
+	entity.After(dropInterestsOnConsentWithdrawn),
+	entity.After(dropInterestsOnAgeChanged),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{"cell": {"881fb4675bfffff", "8808ed351bfffff"}, "minutes": {"0", "5"}},
 }}
@@ -59,9 +59,9 @@ var (
 )
 
 const (
-	// tick is how often others can see a change between the smallest areas: a walker crosses one in that time. It
+	// tickInterval is how often others can see a change between the smallest areas: a walker crosses one in that time. It
 	// doubles with each size. It is no setting, because a tenant must not weaken the promise.
-	tick = 15 * time.Minute
+	tickInterval = 15 * time.Minute
 	// defaultDuration is how long somebody is shown who does not say.
 	defaultDuration = 3 * time.Hour
 )
@@ -169,7 +169,7 @@ func nextTick(tx *entity.Tx, from, to geo.Area) time.Time {
 	if tx.Mutant(mutant.MoveShownAtOnce) {
 		return tx.Now()
 	}
-	every := int64(tick/time.Second) << (geo.Finest - min(from.Res(), to.Res()))
+	every := int64(tickInterval/time.Second) << (geo.Finest - min(from.Res(), to.Res()))
 	phase := int64(tx.Self().ID) % every
 	return time.Unix((tx.Now().Unix()-phase)/every*every+every+phase, 0)
 }
@@ -182,8 +182,8 @@ func hide(tx *entity.Tx, _ *pb.HideNearbyRequest) (*pb.HideNearbyResponse, error
 	return &pb.HideNearbyResponse{}, nil
 }
 
-// settle may run early.
-func settle(tx *entity.Tx, _ *pb.SettleNearbyRequest) (*pb.SettleNearbyResponse, error) {
+// tick may run early.
+func tick(tx *entity.Tx, _ *pb.SettleNearbyRequest) (*pb.SettleNearbyResponse, error) {
 	if row := currentRow(tx); row != nil {
 		putRow(tx, row)
 	} else {
@@ -210,7 +210,7 @@ func state(v *entity.View, _ *pb.NearbyStateRequest) (*pb.NearbyStateResponse, e
 // longer than any may was written by a clock that was ahead, or under another policy.
 func currentRow(v entity.Viewer) *pb.Shown {
 	row, ok := shown.Get(v)
-	if left := time.UnixMilli(row.GetUntil()).Sub(v.Now()); !ok || left <= 0 || left > maxDuration.Of(v)+tick || !enabled.Of(v) {
+	if left := time.UnixMilli(row.GetUntil()).Sub(v.Now()); !ok || left <= 0 || left > maxDuration.Of(v)+tickInterval || !enabled.Of(v) {
 		return nil
 	}
 	if row.NextArea != "" && row.NextAt <= v.Now().UnixMilli() {
@@ -252,27 +252,27 @@ func parseArea(text string) geo.Area {
 	return area
 }
 
-func ends[E entity.Message](tx *entity.Tx, _ E) error {
+func hideOnEvent[E entity.Message](tx *entity.Tx, _ E) error {
 	end(tx)
 	return nil
 }
 
-func withdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
+func hideOnConsentWithdrawn(tx *entity.Tx, said *pb.ConsentWithdrawn) error {
 	if said.Purpose == purpose.Name {
 		end(tx)
 	}
 	return nil
 }
 
-// signedOut hides a user whose device can no longer say where they are. It may have been a thief's.
-func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
+// onDeviceSignedOut hides a user whose device can no longer say where they are. It may have been a thief's.
+func onDeviceSignedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	if row, ok := shown.Get(tx); ok && (row.Device == out.DeviceId || out.DeviceId == "" && row.Device != out.KeptDeviceId) {
 		end(tx)
 	}
 	return nil
 }
 
-func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
+func hideOnAgeChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
 	if user.IsMinor(tx) {
 		end(tx)
 	}

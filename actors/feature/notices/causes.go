@@ -47,8 +47,8 @@ func add(row *pb.PostNotice, cause *pb.PostNotice_Cause) {
 	applyTopCause(row)
 }
 
-// blocked withdraws what somebody has caused, and nothing else.
-func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
+// onPersonBlocked withdraws what somebody has caused, and nothing else.
+func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	mark := userHash(tx, who.UserId)
 	clearAlerts(tx, func(r *pb.UnheededRings_Ring) bool { return r.Mark == mark })
 	for _, row := range user.PostNotices.Scan(tx, nil) {

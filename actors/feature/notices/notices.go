@@ -20,7 +20,7 @@ var Feature = entity.Feature{Name: "notices", Parts: []entity.Part{
 	entity.Command(notify),
 	entity.Query(list),
 	entity.Command(markSeen),
-	entity.After(blocked),
+	entity.After(onPersonBlocked),
 }}
 
 var _ = policy.NewDuration("activity_life", 30*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 365 * 24 * time.Hour,

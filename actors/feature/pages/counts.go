@@ -40,8 +40,8 @@ func counted(tx *entity.Tx, req *pb.FollowersCountedRequest) (*pb.FollowersCount
 	return &pb.FollowersCountedResponse{}, nil
 }
 
-// joined and left run on the follower.
-func joined(tx *entity.Tx, said *pb.DialogJoined) error {
+// onDialogJoined and left run on the follower.
+func onDialogJoined(tx *entity.Tx, said *pb.DialogJoined) error {
 	key := pb.FollowedKey{Conversation: said.ConversationId}
 	if said.PageOf == "" || entity.User(tx.Self().Tenant, said.PageOf) == tx.Self() || user.Followed.Has(tx, key) {
 		return nil
@@ -53,7 +53,7 @@ func joined(tx *entity.Tx, said *pb.DialogJoined) error {
 	return nil
 }
 
-func left(tx *entity.Tx, said *pb.DialogLeft) error {
+func onDialogLeft(tx *entity.Tx, said *pb.DialogLeft) error {
 	key := pb.FollowedKey{Conversation: said.ConversationId}
 	if !user.Followed.Has(tx, key) {
 		return nil

@@ -56,7 +56,7 @@ func trace(tx *entity.Tx, id string) {
 	tx.Tell(entity.User(tx.Self().Tenant, id), &pb.LeadToPageRequest{UserId: id, ConversationId: tx.Self().ID})
 }
 
-func lead(tx *entity.Tx, req *pb.LeadToPageRequest) (*pb.LeadToPageResponse, error) {
+func link(tx *entity.Tx, req *pb.LeadToPageRequest) (*pb.LeadToPageResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}
@@ -160,8 +160,8 @@ func unfollow(tx *entity.Tx, req *pb.UnfollowRequest) (*pb.UnfollowResponse, err
 	return &pb.UnfollowResponse{}, nil
 }
 
-// approach runs on the person whom somebody wants to follow.
-func approach(v *entity.View, req *pb.ApproachPageRequest) (*pb.ApproachPageResponse, error) {
+// checkAccess runs on the person whom somebody wants to follow.
+func checkAccess(v *entity.View, req *pb.ApproachPageRequest) (*pb.ApproachPageResponse, error) {
 	who, err := visitor(v, req.UserId, req.ConversationId)
 	if err != nil {
 		return nil, err
@@ -178,7 +178,7 @@ func approach(v *entity.View, req *pb.ApproachPageRequest) (*pb.ApproachPageResp
 	return resp, err
 }
 
-func avoids(v *entity.View, req *pb.AvoidsRequest) (*pb.AvoidsResponse, error) {
+func hasBlocked(v *entity.View, req *pb.AvoidsRequest) (*pb.AvoidsResponse, error) {
 	return &pb.AvoidsResponse{Yes: user.HasBlocked(v, v.Person(req.UserId))}, nil
 }
 
@@ -230,8 +230,8 @@ func remove(tx *entity.Tx, req *pb.RemoveFollowerRequest) (*pb.RemoveFollowerRes
 	return &pb.RemoveFollowerResponse{}, nil
 }
 
-// blocked tells the pages of both people, whether they exist or not.
-func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
+// onPersonBlocked tells the pages of both people, whether they exist or not.
+func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	me, t := tx.Caller().User, tx.Self().Tenant
 	for _, shut := range []*pb.ShutPageRequest{{Owner: me, UserId: who.UserId}, {Owner: who.UserId, UserId: me}} {
 		tx.Tell(entity.Conversation(t, tx.PageNumber(shut.Owner)), shut)
@@ -239,9 +239,9 @@ func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	return nil
 }
 
-// shut ends what somebody is to this page. If the owner has blocked them, they find what somebody
+// applyBlock ends what somebody is to this page. If the owner has blocked them, they find what somebody
 // finds who was removed, or whose request is not answered.
-func shut(tx *entity.Tx, req *pb.ShutPageRequest) (*pb.ShutPageResponse, error) {
+func applyBlock(tx *entity.Tx, req *pb.ShutPageRequest) (*pb.ShutPageResponse, error) {
 	row := blockCounts.Edit(tx)
 	row.Count++
 	blockCounts.Put(tx, row)
@@ -254,9 +254,9 @@ func shut(tx *entity.Tx, req *pb.ShutPageRequest) (*pb.ShutPageResponse, error) 
 	return &pb.ShutPageResponse{}, nil
 }
 
-// forgotten makes the page count again without an erased person. If that is the owner, groups
+// beforeForgetPerson makes the page count again without an erased person. If that is the owner, groups
 // dissolves the page, and whoever has their id later does not get their requests.
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	owner := conversation.Of(tx).GetPageOf()
 	if owner == "" {
 		return nil

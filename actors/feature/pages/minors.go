@@ -10,7 +10,7 @@ import (
 // reviewBatch is the number of people whom one Step looks at.
 const reviewBatch = 50
 
-func ageChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
+func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if !changed.Rejudged {
 		return nil
 	}
@@ -65,8 +65,8 @@ func reviewFollowed(tx *entity.Tx, req *pb.ReviewFollowedRequest) (*pb.ReviewFol
 	return &pb.ReviewFollowedResponse{}, nil
 }
 
-// rejudged shuts the user's page for some people, as a block does. The user leaves the page of whoever has posed.
-func rejudged(tx *entity.Tx, req *pb.RejudgeRequest) error {
+// beforeRecheck shuts the user's page for some people, as a block does. The user leaves the page of whoever has posed.
+func beforeRecheck(tx *entity.Tx, req *pb.RejudgeRequest) error {
 	account, _ := user.Accounts.Get(tx)
 	page, has := ownPage(tx)
 	for _, id := range user.FailingRecheck(tx, req, pb.Act_FOLLOW) {

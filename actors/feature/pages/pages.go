@@ -20,30 +20,30 @@ var Feature = entity.Feature{Name: "pages", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Query(followers),
 	entity.Query(followed),
-	entity.Query(shows),
+	entity.Query(maySeeFollows),
 
 	entity.Command(follow),
 	entity.Command(unfollow),
-	entity.Query(approach),
+	entity.Query(checkAccess),
 	entity.Query(requests),
 	entity.Command(accept),
 	entity.Command(decline),
 	entity.Command(remove),
-	entity.After(blocked),
-	entity.Command(shut),
-	entity.Query(avoids),
-	entity.Command(lead),
-	entity.Before(forgotten),
+	entity.After(onPersonBlocked),
+	entity.Command(applyBlock),
+	entity.Query(hasBlocked),
+	entity.Command(link),
+	entity.Before(beforeForgetPerson),
 
-	entity.After(ageChanged),
+	entity.After(onAgeChanged),
 	entity.Command(reviewFollowers),
 	entity.Command(reviewFollowed),
-	entity.Before(rejudged),
+	entity.Before(beforeRecheck),
 
 	entity.Command(count),
 	entity.Command(counted),
-	entity.After(joined),
-	entity.After(left),
+	entity.After(onDialogJoined),
+	entity.After(onDialogLeft),
 	entity.Verify(pb.Kind_USER, check),
 }}
 
@@ -156,7 +156,7 @@ func filterVisible(v *entity.View, owner string, list []string) (some []string) 
 	return some
 }
 
-func shows(v *entity.View, req *pb.ShowsFollowsRequest) (*pb.ShowsFollowsResponse, error) {
+func maySeeFollows(v *entity.View, req *pb.ShowsFollowsRequest) (*pb.ShowsFollowsResponse, error) {
 	who, err := visitor(v, req.UserId, 0)
 	return &pb.ShowsFollowsResponse{Yes: err == nil && user.May(v, who, pb.Act_SEE_FOLLOWS).Allowed}, nil
 }

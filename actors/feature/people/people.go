@@ -15,12 +15,12 @@ import (
 // Feature is people.
 var Feature = entity.Feature{Name: "people", Parts: []entity.Part{
 	entity.Query(get),
-	entity.Query(look),
+	entity.Query(preview),
 	entity.Query(card),
-	entity.Query(standing),
+	entity.Query(status),
 	entity.Query(acquainted),
-	entity.Query(spent),
-	entity.Command(spend),
+	entity.Query(quotaUsed),
+	entity.Command(spendQuota),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{"as": {"AUDIENCE_UNSPECIFIED"}}, // It excludes user_id.
 }}
@@ -62,7 +62,7 @@ func card(v *entity.View, req *pb.CardRequest) (*pb.CardResponse, error) {
 	return &pb.CardResponse{Person: show(v, req.UserId, func(act pb.Act) user.Decision { return user.May(v, who, act) })}, nil
 }
 
-func standing(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStandingResponse, error) {
+func status(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStandingResponse, error) {
 	other := v.Caller()
 	if req.Towards != "" {
 		other = v.Person(req.Towards)
@@ -76,8 +76,8 @@ func standing(v *entity.View, req *pb.PersonStandingRequest) (*pb.PersonStanding
 	return resp, nil
 }
 
-// look names the other person as Privacy.Explain does.
-func look(v *entity.View, req *pb.LookRequest) (*pb.LookResponse, error) {
+// preview names the other person as Privacy.Explain does.
+func preview(v *entity.View, req *pb.LookRequest) (*pb.LookResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}

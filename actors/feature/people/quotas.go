@@ -8,11 +8,11 @@ import (
 
 // This is the side of user.SpendQuota that runs on the person.
 
-func spent(v *entity.View, req *pb.SpentRequest) (*pb.SpentResponse, error) {
+func quotaUsed(v *entity.View, req *pb.SpentRequest) (*pb.SpentResponse, error) {
 	return &pb.SpentResponse{CountsUntil: user.QuotaUsage(v, req.Name)}, nil
 }
 
-func spend(tx *entity.Tx, req *pb.SpendRequest) (*pb.SpendResponse, error) {
+func spendQuota(tx *entity.Tx, req *pb.SpendRequest) (*pb.SpendResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}

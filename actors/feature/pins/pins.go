@@ -16,8 +16,8 @@ var Feature = entity.Feature{Name: "pins", Parts: []entity.Part{
 	entity.Command(pin),
 	entity.Command(unpin),
 	entity.Query(list),
-	entity.After(revoked),
-	entity.After(expired),
+	entity.After(onMessageRevoked),
+	entity.After(onMessagesExpired),
 }}
 
 var maxPins = policy.NewInt("max_pins", 100, policy.Setting[int]{Unit: "messages", Min: 1, Max: 200,
@@ -111,14 +111,14 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 	return resp, nil
 }
 
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if key := (pb.PinnedMessageKey{Seq: gone.Seq}); conversation.Pins.Has(tx, key) {
 		conversation.Pins.Delete(tx, key)
 	}
 	return nil
 }
 
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	conversation.Pins.DeleteRange(tx, pb.PinnedMessageKey{Seq: conversation.FirstDeleted(tx, gone)}, pb.PinnedMessageKey{Seq: gone.Through + 1})
 	return nil
 }

@@ -29,7 +29,7 @@ func tellDistrict(tx *entity.Tx, row *pb.Placed, gone bool) {
 	}
 }
 
-func enter(tx *entity.Tx, req *pb.EnterPlaceRequest) (*pb.EnterPlaceResponse, error) {
+func updateDistrict(tx *entity.Tx, req *pb.EnterPlaceRequest) (*pb.EnterPlaceResponse, error) {
 	if key := (pb.DistrictPlaceKey{Rank: req.Rank, Conversation: req.ConversationId}); req.Gone {
 		inDistrict.Delete(tx, key)
 	} else {

@@ -80,12 +80,12 @@ func removePlaces(tx *entity.Tx, conversations ...uint64) {
 	}
 }
 
-func restricted(tx *entity.Tx, _ *pb.UserRestricted) error {
+func onUserRestricted(tx *entity.Tx, _ *pb.UserRestricted) error {
 	removePlaces(tx, ownPlaces(tx)...)
 	return nil
 }
 
-func ageChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
+func onAgeChanged(tx *entity.Tx, _ *pb.AgeChanged) error {
 	if user.IsMinor(tx) {
 		removePlaces(tx, ownPlaces(tx)...)
 	}

@@ -23,7 +23,7 @@ var Feature = entity.Feature{Name: "places", Parts: []entity.Part{
 	entity.Command(put),
 	entity.Command(remove),
 	entity.Query(get),
-	entity.Command(settle),
+	entity.Command(refresh),
 	entity.After(reviewNow[*pb.GroupChanged]),
 	entity.After(reviewNow[*pb.RoleChanged]),
 	entity.After(reviewNow[*pb.AdminsChanged]),
@@ -34,17 +34,17 @@ var Feature = entity.Feature{Name: "places", Parts: []entity.Part{
 	entity.Before(reviewLater[*pb.InviteRequest]), // In a channel no event says that somebody has come.
 	entity.Before(reviewLater[*pb.InviteAllRequest]),
 	entity.Before(reviewLater[*pb.DecideJoinRequestRequest]),
-	entity.Before(joins),
-	entity.Before(forgotten),
+	entity.Before(beforeJoin),
+	entity.Before(beforeForgetPerson),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 
-	entity.Command(enter),
+	entity.Command(updateDistrict),
 	entity.Query(around),
 
 	entity.Query(own),
 	entity.Command(count),
-	entity.After(restricted),
-	entity.After(ageChanged),
+	entity.After(onUserRestricted),
+	entity.After(onAgeChanged),
 }}
 
 var enabled = policy.NewBool("places", false, policy.Setting[bool]{
@@ -160,8 +160,8 @@ func isStillValid(v entity.Viewer, row *pb.Placed) bool {
 	return by.GetRole() >= pb.Role_ADMIN && info.GetJoinRule() == pb.JoinRule_OPEN && !exposesHistory(info) && (row.Until == 0 || row.Until > v.Now().UnixMilli())
 }
 
-// settle may run early.
-func settle(tx *entity.Tx, req *pb.SettlePlaceRequest) (*pb.SettlePlaceResponse, error) {
+// refresh may run early.
+func refresh(tx *entity.Tx, req *pb.SettlePlaceRequest) (*pb.SettlePlaceResponse, error) {
 	if req.Gone {
 		announce(tx)
 	}
@@ -228,16 +228,16 @@ func reviewLater[M entity.Message](tx *entity.Tx, _ M) error {
 	return nil
 }
 
-func joins(tx *entity.Tx, _ *pb.JoinRequest) error {
+func beforeJoin(tx *entity.Tx, _ *pb.JoinRequest) error {
 	if row, ok := placed.Get(tx); ok && row.Rank != rankOf(conversation.Of(tx).Members+1) {
 		tx.Continue(&pb.SettlePlaceRequest{})
 	}
 	return nil
 }
 
-// forgotten takes the place of an erased person off the map. They have had their last event, and are a member until
+// beforeForgetPerson takes the place of an erased person off the map. They have had their last event, and are a member until
 // this Step ends, so the others learn it in the next.
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if row, ok := placed.Get(tx); ok && userOf(tx, row).ID == req.User {
 		tellDistrict(tx, row, true)
 		placed.Delete(tx)

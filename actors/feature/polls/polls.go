@@ -22,8 +22,8 @@ var Feature = entity.Feature{Name: "polls", Parts: []entity.Part{
 	entity.Command(timeOut),
 	entity.Query(list),
 	entity.Query(voters),
-	entity.After(revoked),
-	entity.After(expired),
+	entity.After(onMessageRevoked),
+	entity.After(onMessagesExpired),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 }, SimHints: entity.SimHints{
 	Values:     map[string][]string{"question": {"where?"}, "options": {"1", "2"}, "option": {"1", "2"}, "auto_delete_seconds": {"0"}},
@@ -253,15 +253,15 @@ func timeOut(tx *entity.Tx, req *pb.PollTimeOutRequest) (*pb.PollTimeOutResponse
 	return &pb.PollTimeOutResponse{}, nil
 }
 
-// revoked deletes all rows of a poll whose message was revoked.
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+// onMessageRevoked deletes all rows of a poll whose message was revoked.
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if polls.Has(tx, pb.PollKey{Seq: gone.Seq}) {
 		drop(tx, gone.Seq, gone.Seq)
 	}
 	return nil
 }
 
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	drop(tx, conversation.FirstDeleted(tx, gone), gone.Through)
 	return nil
 }

@@ -23,18 +23,18 @@ var Feature = entity.Feature{Name: "posts", Parts: []entity.Part{
 
 	entity.Command(change),
 	entity.Query(audience),
-	entity.Query(circle),
+	entity.Query(authorAudience),
 	entity.Query(following),
-	entity.Query(shown),
-	entity.Query(standing),
+	entity.Query(mayRead),
+	entity.Query(access),
 
 	entity.Command(view),
 	entity.Query(viewer),
 
-	entity.After(published),
-	entity.After(edited),
-	entity.After(revoked),
-	entity.After(expired),
+	entity.After(onMessageSent),
+	entity.After(onMessageEdited),
+	entity.After(onMessageRevoked),
+	entity.After(onMessagesExpired),
 	entity.Command(untagPage),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 }}
@@ -187,8 +187,8 @@ func show(v *entity.View, reader *conversation.Reader, post *entity.Event) *pb.P
 	return item
 }
 
-// published refuses what has no place among posts, because it is made for people who all hear it at the same time.
-func published(tx *entity.Tx, sent *pb.MessageSent) error {
+// onMessageSent refuses what has no place among posts, because it is made for people who all hear it at the same time.
+func onMessageSent(tx *entity.Tx, sent *pb.MessageSent) error {
 	if !conversation.HasPosts(tx) {
 		return nil
 	}
@@ -198,7 +198,7 @@ func published(tx *entity.Tx, sent *pb.MessageSent) error {
 	return retag(tx, tx.Head().Message, sent.Content)
 }
 
-func edited(tx *entity.Tx, change *pb.MessageEdited) error {
+func onMessageEdited(tx *entity.Tx, change *pb.MessageEdited) error {
 	if !conversation.HasPosts(tx) {
 		return nil
 	}
@@ -206,7 +206,7 @@ func edited(tx *entity.Tx, change *pb.MessageEdited) error {
 	return retag(tx, change.Seq, sent.GetContent())
 }
 
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if !conversation.HasPosts(tx) {
 		return nil
 	}
@@ -219,7 +219,7 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	return retag(tx, gone.Seq, nil)
 }
 
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	if !conversation.HasPosts(tx) {
 		return nil
 	}

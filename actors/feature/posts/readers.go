@@ -133,8 +133,8 @@ func audience(v *entity.View, _ *pb.PostAudienceRequest) (*pb.PostAudienceRespon
 	return resp, nil
 }
 
-// circle runs on the author.
-func circle(v *entity.View, _ *pb.CircleRequest) (*pb.CircleResponse, error) {
+// authorAudience runs on the author.
+func authorAudience(v *entity.View, _ *pb.CircleRequest) (*pb.CircleResponse, error) {
 	return &pb.CircleResponse{Public: !user.IsMinor(v), Friends: uint32(user.Friends.Count(v, nil))}, nil
 }
 
@@ -144,8 +144,8 @@ func following(v *entity.View, req *pb.FollowingRequest) (*pb.FollowingResponse,
 	return &pb.FollowingResponse{Yes: yes, Followers: max(1, conversation.Of(v).GetMembers()) - 1}, nil
 }
 
-// shown runs on the author of a post or a comment.
-func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, error) {
+// mayRead runs on the author of a post or a comment.
+func mayRead(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, error) {
 	if !user.MayRead(v, v.Person(req.Reader), req.Kind) {
 		return &pb.PostShownResponse{}, nil
 	}
@@ -165,8 +165,8 @@ func shown(v *entity.View, req *pb.PostShownRequest) (*pb.PostShownResponse, err
 	return &pb.PostShownResponse{Yes: page.GetYes() && !entity.QueryMutant(v, mutant.PostForFewer)}, err
 }
 
-// standing runs on the tribe or the page, for the thread of a post.
-func standing(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResponse, error) {
+// access runs on the tribe or the page, for the thread of a post.
+func access(v *entity.View, req *pb.PostStandingRequest) (*pb.PostStandingResponse, error) {
 	reader, post := conversation.NewReader(v, v.Person(req.UserId)), v.Event(req.Seq)
 	me := reader.Member()
 	if entity.QueryMutant(v, mutant.BanStopsAtThread) && conversation.Bans.Has(v, pb.BanKey{User: v.Person(req.UserId).Number}) {

@@ -23,16 +23,16 @@ var Feature = entity.Feature{Name: "presence", Parts: []entity.Part{
 var maxStatusChars = policy.NewInt("max_status_chars", 256, policy.Setting[int]{Unit: "code points", Min: 0, Max: 1024,
 	About: "bounds a status text. 256: 1 KiB of any script, as in Easemob."})
 
-// seenEvery is the precision of the time when somebody was last seen. It also limits how often
+// seenInterval is the precision of the time when somebody was last seen. It also limits how often
 // this time is written.
-const seenEvery = time.Minute
+const seenInterval = time.Minute
 
 func changed(tx *entity.Tx, _ *pb.PresenceChangedRequest) (*pb.PresenceChangedResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
 	row := user.LastSeen.Edit(tx)
-	if at := tx.Now().Truncate(seenEvery).UnixMilli(); row.At != at {
+	if at := tx.Now().Truncate(seenInterval).UnixMilli(); row.At != at {
 		row.At = at
 		user.LastSeen.Put(tx, row)
 	}
@@ -53,7 +53,7 @@ func setStatus(tx *entity.Tx, req *pb.SetStatusRequest) (*pb.SetStatusResponse, 
 	if row.Status == req.Status {
 		return &pb.SetStatusResponse{}, nil // Nothing changes, so there is no event.
 	}
-	row.Status, row.At = req.Status, tx.Now().Truncate(seenEvery).UnixMilli()
+	row.Status, row.At = req.Status, tx.Now().Truncate(seenInterval).UnixMilli()
 	user.LastSeen.Put(tx, row)
 	tx.Emit(&pb.StatusChanged{})
 	return &pb.SetStatusResponse{}, nil

@@ -12,9 +12,9 @@ import (
 var Feature = entity.Feature{Name: "privacy", Parts: []entity.Part{
 	entity.Query(get),
 	entity.Command(set),
-	entity.Command(except),
+	entity.Command(setException),
 	entity.Query(listExceptions),
-	entity.Before(exceptedErased),
+	entity.Before(beforeForgetRelation),
 	entity.Query(explain),
 
 	entity.Command(block),

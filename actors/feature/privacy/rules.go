@@ -51,8 +51,8 @@ func set(tx *entity.Tx, req *pb.SetPrivacyRequest) (*pb.SetPrivacyResponse, erro
 	return &pb.SetPrivacyResponse{}, nil
 }
 
-// except changes the exceptions for several people at once: all or none.
-func except(tx *entity.Tx, req *pb.ExceptPrivacyRequest) (*pb.ExceptPrivacyResponse, error) {
+// setException changes the exceptions for several people at once: all or none.
+func setException(tx *entity.Tx, req *pb.ExceptPrivacyRequest) (*pb.ExceptPrivacyResponse, error) {
 	if err := require(tx, req.Act); err != nil {
 		return nil, err
 	}
@@ -109,8 +109,8 @@ func exceptOne(tx *entity.Tx, req *pb.ExceptPrivacyRequest, id string, rule *pb.
 	return true, nil
 }
 
-// exceptedErased ends what exceptions allow to somebody who was erased.
-func exceptedErased(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
+// beforeForgetRelation ends what exceptions allow to somebody who was erased.
+func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
 	for act, rule := range user.Rules.Scan(tx, nil) {
 		key := pb.PrivacyExceptionKey{Act: act.Act, User: req.User}
 		if e, _ := user.Exceptions.Get(tx, key); e.GetAllowed() {

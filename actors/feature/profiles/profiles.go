@@ -28,9 +28,9 @@ var Feature = entity.Feature{Name: "profiles", Parts: []entity.Part{
 	entity.Command(drop),
 	entity.Command(replace),
 	entity.Query(find),
-	entity.Command(named),
-	entity.Command(unnamed),
-	entity.After(erased),
+	entity.Command(nameClaimed),
+	entity.Command(nameDropped),
+	entity.After(onAccountErased),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{"username": {"garden_ann", "Garden_Ann", "bobby", "dan_the_man"}, "phone_number": {""}},
 }}

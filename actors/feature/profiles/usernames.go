@@ -99,8 +99,8 @@ func isProtectedMinor(v *entity.View, userID string) bool {
 	return err != nil || !me.Minor
 }
 
-// named runs on the user who has claimed a username. The user's previous username is given up.
-func named(tx *entity.Tx, req *pb.NamedRequest) (*pb.NamedResponse, error) {
+// nameClaimed runs on the user who has claimed a username. The user's previous username is given up.
+func nameClaimed(tx *entity.Tx, req *pb.NamedRequest) (*pb.NamedResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}
@@ -119,9 +119,9 @@ func named(tx *entity.Tx, req *pb.NamedRequest) (*pb.NamedResponse, error) {
 	return &pb.NamedResponse{}, nil
 }
 
-// unnamed runs on the user who has given up a username. If it is not their current one,
+// nameDropped runs on the user who has given up a username. If it is not their current one,
 // nothing changes.
-func unnamed(tx *entity.Tx, req *pb.UnnamedRequest) (*pb.UnnamedResponse, error) {
+func nameDropped(tx *entity.Tx, req *pb.UnnamedRequest) (*pb.UnnamedResponse, error) {
 	p := user.Profiles.Edit(tx)
 	if !strings.EqualFold(p.Username, req.Username) {
 		return &pb.UnnamedResponse{}, nil
@@ -142,8 +142,8 @@ func recordFormerName(tx *entity.Tx, username string) {
 	user.LogSecurityEvent(tx, &pb.SecurityEntry{What: pb.SecurityEntry_USERNAME_CHANGED, Detail: username})
 }
 
-// erased gives up the username of an erased person.
-func erased(tx *entity.Tx, _ *pb.AccountErased) error {
+// onAccountErased gives up the username of an erased person.
+func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	if p, _ := user.Profiles.Get(tx); p.GetUsername() != "" {
 		user.PropagateErasure(tx, entity.Name(tx.Self().Tenant, p.Username))
 	}

@@ -118,16 +118,16 @@ func withLatest(earlier, later []uint32) []uint32 {
 	return all[max(0, len(all)-maxMentioned):]
 }
 
-// editing notes whom a message has mentioned, because the edit may take that out.
-func editing(tx *entity.Tx, req *pb.EditRequest) error {
+// beforeEdit notes whom a message has mentioned, because the edit may take that out.
+func beforeEdit(tx *entity.Tx, req *pb.EditRequest) error {
 	return recordRetraction(tx, max(1, req.Seq), req.Seq)
 }
 
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	return recordRetraction(tx, gone.Seq, gone.Seq)
 }
 
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	return recordRetraction(tx, max(1, gone.From), gone.Through)
 }
 
@@ -143,8 +143,8 @@ func recordRetraction(tx *entity.Tx, from, through uint64) error {
 	return nil
 }
 
-// becameLarge has the messages taken back that devices show: from now on, members hear only of deleted mentions.
-func becameLarge(tx *entity.Tx, _ *pb.BecameLarge) error {
+// onBecameLarge has the messages taken back that devices show: from now on, members hear only of deleted mentions.
+func onBecameLarge(tx *entity.Tx, _ *pb.BecameLarge) error {
 	if tx.Head().Message != 0 {
 		tx.Continue(&pb.ReviewPushesRequest{})
 	}

@@ -86,8 +86,8 @@ func foregroundUntil(v entity.Viewer) time.Time {
 	return v.Now()
 }
 
-// presenceChanging sends what was held when the user's last connection has ended without a word.
-func presenceChanging(tx *entity.Tx, req *pb.PresenceChangedRequest) error {
+// beforePresenceChanged sends what was held when the user's last connection has ended without a word.
+func beforePresenceChanged(tx *entity.Tx, req *pb.PresenceChangedRequest) error {
 	if req.Online || !foreground.Has(tx) {
 		return nil
 	}
@@ -101,8 +101,8 @@ func presenceChanging(tx *entity.Tx, req *pb.PresenceChangedRequest) error {
 	return nil
 }
 
-// connecting notes that a device is alive.
-func connecting(tx *entity.Tx, _ *pb.ConnectDeviceRequest) error {
+// beforeConnectDevice notes that a device is alive.
+func beforeConnectDevice(tx *entity.Tx, _ *pb.ConnectDeviceRequest) error {
 	if row, _ := queues.Get(tx, pb.PushQueueKey{Device: tx.Caller().Device}); row.GetUnanswered() == 0 {
 		return nil
 	}

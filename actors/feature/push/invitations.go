@@ -32,15 +32,15 @@ func withdrawsTooOften(v entity.Viewer, inviter string) bool {
 	return user.QuotaUsage(v, withdrawnBy(v, inviter)) > v.Now().Add(withdrawnDays*24*time.Hour).UnixMilli()
 }
 
-func withdrawing(tx *entity.Tx, req *pb.UninvitedRequest) error {
+func beforeUninvited(tx *entity.Tx, req *pb.UninvitedRequest) error {
 	if row := recentInvitation(tx, req.ConversationId); row != nil && tx.Caller().Number != tx.Self().ID && !withdrawsTooOften(tx, row.By) {
 		user.RecordQuotaUsage(tx, withdrawnBy(tx, row.By), 1, withdrawnDays)
 	}
 	return nil
 }
 
-// invitingAgain keeps an account that rings no more from putting its name on the invitation of another, to take the count upon itself.
-func invitingAgain(tx *entity.Tx, req *pb.InvitedRequest) error {
+// beforeInvited keeps an account that rings no more from putting its name on the invitation of another, to take the count upon itself.
+func beforeInvited(tx *entity.Tx, req *pb.InvitedRequest) error {
 	if recentInvitation(tx, req.ConversationId) != nil && withdrawsTooOften(tx, tx.Caller().User) {
 		return entity.Errorf(entity.Conflict, "they have this invitation already")
 	}
@@ -55,7 +55,7 @@ func recentInvitation(v entity.Viewer, conversation uint64) *pb.Invitation {
 	return nil
 }
 
-func invited(tx *entity.Tx, got *pb.InvitationReceived) error {
+func onInvitationReceived(tx *entity.Tx, got *pb.InvitationReceived) error {
 	if withdrawsTooOften(tx, got.Invitation.By) {
 		return nil
 	}
@@ -68,7 +68,7 @@ func invited(tx *entity.Tx, got *pb.InvitationReceived) error {
 	return nil
 }
 
-func uninvited(tx *entity.Tx, _ *pb.InvitationEnded) error {
+func onInvitationEnded(tx *entity.Tx, _ *pb.InvitationEnded) error {
 	if !user.Invitations.Any(tx, nil) {
 		recompose(tx, isInvitation)
 	}

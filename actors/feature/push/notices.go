@@ -8,8 +8,8 @@ import (
 
 // Each notice of somebody's activity has a tag of its own. The feature notices decides when it rings.
 
-// activityChanged owes a notification for a notice that is to ring, and takes back one that is withdrawn.
-func activityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
+// onActivityChanged owes a notification for a notice that is to ring, and takes back one that is withdrawn.
+func onActivityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 	if changed.Notice == nil {
 		return nil
 	}

@@ -57,8 +57,8 @@ func deviceOf(v entity.Viewer, id string) (d device, ok bool) {
 	return device{id, token, queues.Edit(v, pb.PushQueueKey{Device: id})}, token != nil && user.Devices.Has(v, pb.DeviceKey{Device: id})
 }
 
-// owe writes nothing if the user is not to be notified, or was already.
-func owe(tx *entity.Tx, req *pb.OwePushRequest) (*pb.OwePushResponse, error) {
+// enqueue writes nothing if the user is not to be notified, or was already.
+func enqueue(tx *entity.Tx, req *pb.OwePushRequest) (*pb.OwePushResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
@@ -268,7 +268,7 @@ func due(v *entity.View, _ *pb.DuePushRequest) (*pb.DuePushResponse, error) {
 	return resp, nil
 }
 
-func settle(tx *entity.Tx, req *pb.SettlePushRequest) (*pb.SettlePushResponse, error) {
+func recordResult(tx *entity.Tx, req *pb.SettlePushRequest) (*pb.SettlePushResponse, error) {
 	d, ok := deviceOf(tx, req.DeviceId)
 	switch {
 	case !ok || req.Notice == nil:
@@ -365,7 +365,7 @@ func remind(tx *entity.Tx, req *pb.RemindPushRequest) (*pb.RemindPushResponse, e
 	return &pb.RemindPushResponse{}, nil
 }
 
-func reminderDue(tx *entity.Tx, due *pb.ReminderDue) error {
+func onReminderDue(tx *entity.Tx, due *pb.ReminderDue) error {
 	now := uint64(tx.Now().UnixMilli())
 	change(tx, devices(tx), func(d device) bool {
 		d.markPending(tx, d.with(&pb.PushNotice{ConversationId: due.ConversationId, Post: due.Seq, Reminder: true}, now-1, now), inForeground(tx))
@@ -379,29 +379,29 @@ func review(tx *entity.Tx, req *pb.ReviewPushRequest) (*pb.ReviewPushResponse, e
 	return &pb.ReviewPushResponse{}, nil
 }
 
-// left takes back what devices show of a conversation, since the user would not hear if it is revoked.
-func left(tx *entity.Tx, gone *pb.DialogLeft) error {
+// onDialogLeft takes back what devices show of a conversation, since the user would not hear if it is revoked.
+func onDialogLeft(tx *entity.Tx, gone *pb.DialogLeft) error {
 	recompose(tx, func(n *pb.PushNotice) bool {
 		return n.ConversationId == gone.ConversationId && !survivesDeletion(noticeOf(tx, n))
 	})
 	return nil
 }
 
-func turning(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
+func beforeDialogSideChanged(tx *entity.Tx, req *pb.DialogTurnedRequest) error {
 	if req.Side == pb.Side_CLOSED {
 		recompose(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId })
 	}
 	return nil
 }
 
-func hiding(tx *entity.Tx, req *pb.SetHiddenRequest) error {
+func beforeSetHidden(tx *entity.Tx, req *pb.SetHiddenRequest) error {
 	if req.Hidden {
 		recompose(tx, func(n *pb.PushNotice) bool { return n.ConversationId == req.ConversationId })
 	}
 	return nil
 }
 
-func choosingDiscreet(tx *entity.Tx, req *pb.DiscreetChosenRequest) error {
+func beforeSyncDiscreet(tx *entity.Tx, req *pb.DiscreetChosenRequest) error {
 	recompose(tx, func(n *pb.PushNotice) bool {
 		return n.ConversationId == req.ConversationId && mayExceedPreview(tx, n, pb.PushSettings_NOTHING)
 	})

@@ -98,7 +98,7 @@ func inQuietHours(s *pb.PushSettings, now time.Time) bool {
 	return since(uint32(hour*60+minute)) < since(s.QuietUntil)
 }
 
-func setEverything(tx *entity.Tx, req *pb.SetPushEverythingRequest) (*pb.SetPushEverythingResponse, error) {
+func setNotifyAll(tx *entity.Tx, req *pb.SetPushEverythingRequest) (*pb.SetPushEverythingResponse, error) {
 	if _, err := conversation.RequireMember(tx); err != nil {
 		return nil, err
 	}
@@ -113,7 +113,7 @@ func setEverything(tx *entity.Tx, req *pb.SetPushEverythingRequest) (*pb.SetPush
 	return &pb.SetPushEverythingResponse{}, nil
 }
 
-func getEverything(v *entity.View, _ *pb.GetPushEverythingRequest) (*pb.GetPushEverythingResponse, error) {
+func getNotifyAll(v *entity.View, _ *pb.GetPushEverythingRequest) (*pb.GetPushEverythingResponse, error) {
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}

@@ -180,9 +180,9 @@ func unregister(tx *entity.Tx, _ *pb.UnregisterPushRequest) (*pb.UnregisterPushR
 	return &pb.UnregisterPushResponse{}, endTokenOf(tx, tx.Caller().Device)
 }
 
-// hold runs on the entity of a token. A token is one installation of an app, so whoever had it before must not be
+// claimToken runs on the entity of a token. A token is one installation of an app, so whoever had it before must not be
 // notified there any more, even if nobody has signed them out.
-func hold(tx *entity.Tx, req *pb.HoldPushTokenRequest) (*pb.HoldPushTokenResponse, error) {
+func claimToken(tx *entity.Tx, req *pb.HoldPushTokenRequest) (*pb.HoldPushTokenResponse, error) {
 	old, held := holders.Get(tx)
 	switch {
 	case !req.Ended:
@@ -196,28 +196,28 @@ func hold(tx *entity.Tx, req *pb.HoldPushTokenRequest) (*pb.HoldPushTokenRespons
 	return &pb.HoldPushTokenResponse{}, nil
 }
 
-// lose ends a token, unless the user has registered it again meanwhile.
-func lose(tx *entity.Tx, req *pb.LosePushTokenRequest) (*pb.LosePushTokenResponse, error) {
+// tokenLost ends a token, unless the user has registered it again meanwhile.
+func tokenLost(tx *entity.Tx, req *pb.LosePushTokenRequest) (*pb.LosePushTokenResponse, error) {
 	endTokens(tx, func(key pb.PushTokenKey, row *pb.PushToken) bool {
 		return key.Holder.Number == req.Holder && row.Turn == req.Turn
 	})
 	return &pb.LosePushTokenResponse{}, nil
 }
 
-// signedIn ends the token that the device had: whoever has registered it may have stolen the last session. The app registers its own.
-func signedIn(tx *entity.Tx, e *pb.SignedIn) error { return endTokenOf(tx, e.DeviceId) }
+// onSignedIn ends the token that the device had: whoever has registered it may have stolen the last session. The app registers its own.
+func onSignedIn(tx *entity.Tx, e *pb.SignedIn) error { return endTokenOf(tx, e.DeviceId) }
 
-// added ends that of a device which had left the list without an event.
-func added(tx *entity.Tx, e *pb.DeviceAdded) error { return endTokenOf(tx, e.DeviceId) }
+// onDeviceAdded ends that of a device which had left the list without an event.
+func onDeviceAdded(tx *entity.Tx, e *pb.DeviceAdded) error { return endTokenOf(tx, e.DeviceId) }
 
 func endTokenOf(tx *entity.Tx, device string) error {
 	endTokens(tx, func(key pb.PushTokenKey, _ *pb.PushToken) bool { return key.Device == device })
 	return nil
 }
 
-func signedOut(tx *entity.Tx, _ *pb.DeviceSignedOut) error { return endUnlisted(tx) }
+func onDeviceSignedOut(tx *entity.Tx, _ *pb.DeviceSignedOut) error { return endUnlisted(tx) }
 
-func forgotten(tx *entity.Tx, _ *pb.DeviceForgotten) error { return endUnlisted(tx) }
+func onDeviceForgotten(tx *entity.Tx, _ *pb.DeviceForgotten) error { return endUnlisted(tx) }
 
 func endUnlisted(tx *entity.Tx) error {
 	endTokens(tx, func(key pb.PushTokenKey, _ *pb.PushToken) bool {
@@ -226,7 +226,7 @@ func endUnlisted(tx *entity.Tx) error {
 	return nil
 }
 
-func withdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
+func onConsentWithdrawn(tx *entity.Tx, gone *pb.ConsentWithdrawn) error {
 	if gone.Purpose == purpose.Name {
 		endTokens(tx, func(pb.PushTokenKey, *pb.PushToken) bool { return true })
 	}

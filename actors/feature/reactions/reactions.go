@@ -18,8 +18,8 @@ var Feature = entity.Feature{Name: "reactions", Parts: []entity.Part{
 	entity.Command(react),
 	entity.Query(list),
 	entity.Query(actors),
-	entity.After(revoked),
-	entity.After(expired),
+	entity.After(onMessageRevoked),
+	entity.After(onMessagesExpired),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 }, SimHints: entity.SimHints{
 	Values: map[string][]string{"emoji": {"👍", conversation.Like, "🎉"}},
@@ -328,8 +328,8 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 	return resp, nil
 }
 
-// revoked deletes the reactions to a message that was revoked.
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+// onMessageRevoked deletes the reactions to a message that was revoked.
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	if key := (pb.ReactionCountsKey{Seq: gone.Seq}); conversation.ReactionCounts.Has(tx, key) {
 		conversation.Reactions.DeleteAll(tx, pb.ReactionBySeq(gone.Seq))
 		conversation.ReactionCounts.Delete(tx, key)
@@ -337,7 +337,7 @@ func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	return nil
 }
 
-func expired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	from := conversation.FirstDeleted(tx, gone)
 	conversation.Reactions.DeleteRange(tx, pb.ReactionKey{Seq: from}, pb.ReactionKey{Seq: gone.Through + 1})
 	conversation.ReactionCounts.DeleteRange(tx, pb.ReactionCountsKey{Seq: from}, pb.ReactionCountsKey{Seq: gone.Through + 1})

@@ -20,10 +20,10 @@ func validateMention(_ *policy.Policy, e *pb.TextEntity) error {
 	return nil
 }
 
-// mention marks a new message as unread mention for the members whom it mentions. In a large
+// recordMentions marks a new message as unread mention for the members whom it mentions. In a large
 // conversation, to which they may not be subscribed, the first few are also notified in their
 // own logs.
-func mention(tx *entity.Tx, sent *pb.MessageSent) error {
+func recordMentions(tx *entity.Tx, sent *pb.MessageSent) error {
 	members := mentioned(tx, tx.Head().Message, sent)
 	if len(members) == 0 {
 		return nil
@@ -41,9 +41,9 @@ func mention(tx *entity.Tx, sent *pb.MessageSent) error {
 	return nil
 }
 
-// mentionEdited updates the mentions of an edited message. Members who are mentioned only
+// onMessageEdited updates the mentions of an edited message. Members who are mentioned only
 // after an edit are not notified.
-func mentionEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
+func onMessageEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 	message := tx.Event(edited.Seq)
 	sent, ok := message.Body.(*pb.MessageSent)
 	if !ok {
@@ -57,7 +57,7 @@ func mentionEdited(tx *entity.Tx, edited *pb.MessageEdited) error {
 	return nil
 }
 
-func mentionsExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
+func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	conversation.Mentions.DeleteRange(tx, pb.MentionsKey{Seq: gone.From}, pb.MentionsKey{Seq: gone.Through + 1})
 	return nil
 }

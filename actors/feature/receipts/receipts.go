@@ -23,20 +23,20 @@ var Feature = entity.Feature{Name: "receipts", Parts: []entity.Part{
 
 	entity.Command(markRead),
 	entity.Command(markDelivered),
-	entity.After(wrote),
-	entity.After(revoked),
+	entity.After(advanceAuthorMarker),
+	entity.After(onMessageRevoked),
 
 	conversation.Content(mentionType, conversation.ContentRules{Mark: validateMention}),
-	entity.After(mention),
-	entity.After(mentionEdited),
-	entity.After(mentionsExpired),
+	entity.After(recordMentions),
+	entity.After(onMessageEdited),
+	entity.After(onMessagesExpired),
 
 	entity.Query(readers),
 	entity.Command(setSharing),
 	entity.Command(sharePage),
 	entity.Command(share),
 	entity.Query(sharing),
-	entity.After(shareJoined),
+	entity.After(onDialogJoined),
 
 	entity.Query(summary),
 	entity.Query(state),
@@ -119,16 +119,16 @@ func isMarkerVisible(v entity.Viewer, m, other *pb.Member) bool {
 // it of others either.
 func isPrivate(row *pb.Marker) bool { return row.GetOff() || row.GetDiscreet() }
 
-// wrote records that the author of a message has read everything before it. A message that the
+// advanceAuthorMarker records that the author of a message has read everything before it. A message that the
 // server itself sends has no author here.
-func wrote(tx *entity.Tx, _ *pb.MessageSent) error {
+func advanceAuthorMarker(tx *entity.Tx, _ *pb.MessageSent) error {
 	if me, ok := conversation.Member(tx, tx.Caller().User); ok {
 		conversation.RecordOwnMessage(tx, me)
 	}
 	return nil
 }
 
-func revoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
+func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
 	conversation.MarkRevoked(tx, gone.Seq)
 	setMentions(tx, gone.Seq, nil)
 	return nil

@@ -59,9 +59,9 @@ func tellConversation(tx *entity.Tx, row *pb.SharingSet, conversation uint64) {
 	tx.Tell(entity.Conversation(tx.Self().Tenant, conversation), &pb.ShareRequest{UserId: account.GetUserId(), Off: row.Off})
 }
 
-// shareJoined sends the setting to a conversation that the user has joined. Without a row the
+// onDialogJoined sends the setting to a conversation that the user has joined. Without a row the
 // default applies, and the conversation needs no command.
-func shareJoined(tx *entity.Tx, joined *pb.DialogJoined) error {
+func onDialogJoined(tx *entity.Tx, joined *pb.DialogJoined) error {
 	if row, ok := settings.Get(tx); ok {
 		tellConversation(tx, row, joined.ConversationId)
 	}

@@ -25,7 +25,7 @@ const (
 	wholeRoom = 0
 )
 
-func say(tx *entity.Tx, req *pb.SayRequest) (*pb.SayResponse, error) {
+func send(tx *entity.Tx, req *pb.SayRequest) (*pb.SayResponse, error) {
 	me, err := requireGuest(tx)
 	if err != nil {
 		return nil, err
@@ -126,15 +126,15 @@ func people(v *entity.View, req *pb.RoomPeopleRequest) (*pb.RoomPeopleResponse, 
 	return resp, nil
 }
 
-// shows runs on somebody who may be in a room. To be seen there is to be seen online, by people who share a conversation
+// isPresent runs on somebody who may be in a room. To be seen there is to be seen online, by people who share a conversation
 // with them. A block and the protection of minors look like a rule that hides it.
-func shows(v *entity.View, req *pb.ShowsInRoomRequest) (*pb.ShowsInRoomResponse, error) {
+func isPresent(v *entity.View, req *pb.ShowsInRoomRequest) (*pb.ShowsInRoomResponse, error) {
 	inside := v.InRoom(entity.Conversation(v.Self().Tenant, req.ConversationId))
 	return &pb.ShowsInRoomResponse{Yes: inside && user.May(v, user.Requester{Caller: v.Caller(), Acquainted: true}, pb.Act_SEE_PRESENCE).Allowed}, nil
 }
 
-// visitor runs on somebody who wants to enter a room.
-func visitor(v *entity.View, req *pb.RoomVisitorRequest) (*pb.RoomVisitorResponse, error) {
+// mayEnter runs on somebody who wants to enter a room.
+func mayEnter(v *entity.View, req *pb.RoomVisitorRequest) (*pb.RoomVisitorResponse, error) {
 	tenant := v.Self().Tenant
 	owner := entity.UserCaller(tenant, req.OwnerId, "")
 	resp := &pb.RoomVisitorResponse{Minor: user.IsMinor(v), TooYoung: user.IsMinor(v) && !user.IsClose(v, owner)}

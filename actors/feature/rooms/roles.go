@@ -21,7 +21,7 @@ func offer(tx *entity.Tx, user string, role pb.RoomStanding_Kind) {
 	put(tx, &pb.RoomStanding{UserId: user, Kind: old.GetKind(), Until: old.GetUntil(), Since: old.GetSince(), Offered: role})
 }
 
-func answer(tx *entity.Tx, req *pb.AnswerRoomOfferRequest) (*pb.AnswerRoomOfferResponse, error) {
+func answerOffer(tx *entity.Tx, req *pb.AnswerRoomOfferRequest) (*pb.AnswerRoomOfferResponse, error) {
 	if err := requireVisitor(tx); err != nil {
 		return nil, err
 	}
@@ -50,10 +50,10 @@ func promote(tx *entity.Tx, user string, role pb.RoomStanding_Kind) {
 // checkStaffBlocks has the owner and some admins look whether one has blocked the other.
 func checkStaffBlocks(tx *entity.Tx, owner string, admins ...string) {
 	for _, id := range admins {
-		tell(tx, id, pb.Role_ADMIN, owner)
+		notifyUser(tx, id, pb.Role_ADMIN, owner)
 	}
 	if len(admins) > 0 {
-		tell(tx, owner, pb.Role_OWNER, admins...)
+		notifyUser(tx, owner, pb.Role_OWNER, admins...)
 	}
 }
 
@@ -80,14 +80,14 @@ func setOwner(tx *entity.Tx, user string, all roster) (former string) {
 	return former
 }
 
-// blocked runs on a user.
-func blocked(tx *entity.Tx, who *pb.PersonBlocked) error {
+// onPersonBlocked runs on a user.
+func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	tellOwnRooms(tx, &pb.PartInRoomRequest{UserId: tx.Caller().User, Blocked: who.UserId})
 	return nil
 }
 
-// younger runs on a user. If they have turned out to be a minor, their sessions check where they may stay, and so do all in their rooms.
-func younger(tx *entity.Tx, changed *pb.AgeChanged) error {
+// onAgeChanged runs on a user. If they have turned out to be a minor, their sessions check where they may stay, and so do all in their rooms.
+func onAgeChanged(tx *entity.Tx, changed *pb.AgeChanged) error {
 	if account, _ := user.Accounts.Get(tx); changed.Rejudged && user.IsMinor(tx) {
 		tx.SignalAnonymous([]uint64{tx.Self().ID}, &pb.AccessChanged{})
 		tellOwnRooms(tx, &pb.PartInRoomRequest{UserId: account.GetUserId()})
@@ -105,10 +105,10 @@ func tellOwnRooms(tx *entity.Tx, req *pb.PartInRoomRequest) {
 	}
 }
 
-// part ends the role or the offer of one of two people, if the other is the owner. So the owner's words are no longer in the list of
+// applyBlock ends the role or the offer of one of two people, if the other is the owner. So the owner's words are no longer in the list of
 // somebody who has blocked them, and nobody inherits the room of somebody who has blocked them. An owner who names nobody parts with
 // all who may not be here any more.
-func part(tx *entity.Tx, req *pb.PartInRoomRequest) (*pb.PartInRoomResponse, error) {
+func applyBlock(tx *entity.Tx, req *pb.PartInRoomRequest) (*pb.PartInRoomResponse, error) {
 	room, _ := conversation.Rooms.Get(tx)
 	if req.Blocked == "" && req.UserId == room.GetOwnerId() {
 		tx.SignalSubscribers(&pb.AccessChanged{})
@@ -125,9 +125,9 @@ func part(tx *entity.Tx, req *pb.PartInRoomRequest) (*pb.PartInRoomResponse, err
 	return &pb.PartInRoomResponse{}, nil
 }
 
-// forgotten gives the room of an erased owner to the admin who has been one for the longest time. Without an admin it is
+// beforeForgetPerson gives the room of an erased owner to the admin who has been one for the longest time. Without an admin it is
 // dissolved. The kernel deletes the standing.
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	room, ok := conversation.Rooms.Get(tx)
 	if !ok || keyOf(tx, room.OwnerId).User != req.User {
 		return nil

@@ -23,20 +23,20 @@ var Feature = entity.Feature{Name: "rooms", Parts: []entity.Part{
 	entity.Command(change),
 	entity.Command(dissolve),
 	entity.Query(own),
-	entity.Command(note),
+	entity.Command(updateOwnRooms),
 
-	entity.Command(say),
+	entity.Command(send),
 	entity.Query(people),
-	entity.Query(visitor),
-	entity.Query(shows),
+	entity.Query(mayEnter),
+	entity.Query(isPresent),
 
-	entity.Command(setStanding),
-	entity.Query(standings),
-	entity.Command(answer),
-	entity.After(blocked),
-	entity.After(younger),
-	entity.Command(part),
-	entity.Before(forgotten),
+	entity.Command(setStatus),
+	entity.Query(statuses),
+	entity.Command(answerOffer),
+	entity.After(onPersonBlocked),
+	entity.After(onAgeChanged),
+	entity.Command(applyBlock),
+	entity.Before(beforeForgetPerson),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 
 	entity.Command(setAttribute),
@@ -139,7 +139,7 @@ func dissolve(tx *entity.Tx, _ *pb.DissolveRoomRequest) (*pb.DissolveRoomRespons
 		return nil, err
 	}
 	for _, s := range rosterOf(tx).staff {
-		tell(tx, s.UserId, pb.Role_ROLE_UNSPECIFIED)
+		notifyUser(tx, s.UserId, pb.Role_ROLE_UNSPECIFIED)
 	}
 	disband(tx)
 	return &pb.DissolveRoomResponse{}, nil
@@ -174,8 +174,8 @@ func own(v *entity.View, req *pb.OwnRoomsRequest) (*pb.OwnRoomsResponse, error) 
 	return resp, nil
 }
 
-// note runs on somebody who has a standing, or had one.
-func note(tx *entity.Tx, req *pb.NoteRoomRequest) (*pb.NoteRoomResponse, error) {
+// updateOwnRooms runs on somebody who has a standing, or had one.
+func updateOwnRooms(tx *entity.Tx, req *pb.NoteRoomRequest) (*pb.NoteRoomResponse, error) {
 	if err := user.Claim(tx, req.UserId); err != nil {
 		return nil, err
 	}

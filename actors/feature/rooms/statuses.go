@@ -87,7 +87,7 @@ func muteExpired(v entity.Viewer, s *pb.RoomStanding) bool {
 	return s.Until != 0 && s.Until <= v.Now().UnixMilli()
 }
 
-func setStanding(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStandingResponse, error) {
+func setStatus(tx *entity.Tx, req *pb.SetRoomStandingRequest) (*pb.SetRoomStandingResponse, error) {
 	right := pb.Right_RESTRICT
 	if req.Kind == pb.RoomStanding_BANNED {
 		right = pb.Right_BAN
@@ -217,11 +217,11 @@ func put(tx *entity.Tx, s *pb.RoomStanding) {
 	} else {
 		conversation.RoomStatuses.Put(tx, key, s)
 	}
-	tell(tx, s.UserId, staffRank(rankOf(s.Kind)))
+	notifyUser(tx, s.UserId, staffRank(rankOf(s.Kind)))
 	tx.SignalTo([]uint64{key.User}, &pb.RoomStandingChanged{Kind: s.Kind, Until: s.Until, Offered: s.Offered})
 }
 
-func tell(tx *entity.Tx, user string, role pb.Role, beside ...string) {
+func notifyUser(tx *entity.Tx, user string, role pb.Role, beside ...string) {
 	tx.Tell(entity.User(tx.Self().Tenant, user), &pb.NoteRoomRequest{UserId: user, ConversationId: tx.Self().ID, Role: role, Beside: beside})
 }
 
@@ -229,7 +229,7 @@ func keyOf(v entity.Viewer, user string) pb.RoomStandingKey {
 	return pb.RoomStandingKey{User: entity.UserNumber(v.Self().Tenant, user)}
 }
 
-func standings(v *entity.View, req *pb.RoomStandingsRequest) (*pb.RoomStandingsResponse, error) {
+func statuses(v *entity.View, req *pb.RoomStandingsRequest) (*pb.RoomStandingsResponse, error) {
 	if _, err := require(v, pb.Right_BAN); err != nil {
 		return nil, err
 	}

@@ -59,7 +59,7 @@ func item(c *pb.Credential) *pb.CredentialItem {
 	return &pb.CredentialItem{Id: c.Id, Way: c.Way, Label: c.Label, AddedAt: c.AddedAt}
 }
 
-func keep(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialResponse, error) {
+func storeCredential(tx *entity.Tx, req *pb.KeepCredentialRequest) (*pb.KeepCredentialResponse, error) {
 	c, resp := req.Proved.Credential, &pb.KeepCredentialResponse{}
 	allowed := requireConfirmed
 	if req.Present && (c.Way == pb.Credential_OTHER_DEVICE || replacesOnlyMethod(tx, req)) {
@@ -233,12 +233,12 @@ func errLastMethod() error {
 	return entity.Errorf(entity.Conflict, "you could not sign in without this; add another way first")
 }
 
-func claimsName(tx *entity.Tx, _ *pb.ClaimNameRequest) error {
+func beforeClaimName(tx *entity.Tx, _ *pb.ClaimNameRequest) error {
 	_, err := entity.Ask[*pb.MayRenameResponse](tx, &pb.MayRenameRequest{})
 	return err
 }
 
-func dropsName(tx *entity.Tx, req *pb.DropNameRequest) error {
+func beforeDropName(tx *entity.Tx, req *pb.DropNameRequest) error {
 	_, err := entity.Ask[*pb.MayRenameResponse](tx, &pb.MayRenameRequest{Drops: req.Username})
 	return err
 }
@@ -254,8 +254,8 @@ func mayRename(v *entity.View, req *pb.MayRenameRequest) (*pb.MayRenameResponse,
 	return &pb.MayRenameResponse{}, requireConfirmed(v)
 }
 
-// lose keeps no way back for a number that may have a new owner.
-func lose(tx *entity.Tx, req *pb.LoseCredentialRequest) (*pb.LoseCredentialResponse, error) {
+// nameLost keeps no way back for a number that may have a new owner.
+func nameLost(tx *entity.Tx, req *pb.LoseCredentialRequest) (*pb.LoseCredentialResponse, error) {
 	for _, c := range user.Credentials.Edit(tx).Credentials {
 		if c.Name == req.Name && c.Way.Leads() {
 			if !dormant(tx) {
@@ -267,8 +267,8 @@ func lose(tx *entity.Tx, req *pb.LoseCredentialRequest) (*pb.LoseCredentialRespo
 	return &pb.LoseCredentialResponse{}, nil
 }
 
-// erased frees the names of an erased person.
-func erased(tx *entity.Tx, _ *pb.AccountErased) error {
+// onAccountErased frees the names of an erased person.
+func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	all := user.Credentials.Edit(tx).Credentials
 	for _, f := range formerNames.Scan(tx, nil) {
 		all = append(all, f.Credential)

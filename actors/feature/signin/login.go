@@ -23,7 +23,7 @@ const maxUsed = 30
 
 var used = entity.TableBy[pb.UsedProofKey]()
 
-func look(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, error) {
+func getState(v *entity.View, _ *pb.LookAtLoginRequest) (*pb.LookAtLoginResponse, error) {
 	if user.RequireSelf(v) != nil {
 		return &pb.LookAtLoginResponse{Exists: true, Erased: user.IsErased(v)}, nil
 	}
@@ -59,7 +59,7 @@ func create(tx *entity.Tx, req *pb.CreateAccountRequest) (*pb.CreateAccountRespo
 	return &pb.CreateAccountResponse{}, nil
 }
 
-func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
+func signInDevice(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func enter(tx *entity.Tx, req *pb.EnterRequest) (*pb.EnterResponse, error) {
 	anchored := same(with, req.First.Credential)
 	takes, away := req.TakeBack && anchored, !owns(tx, req.First)
 	if away && (!takes || formerAnchor(tx) == nil) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}) {
-		return nil, errSpent()
+		return nil, errProofUsed()
 	}
 	unlocks := takes && hasNewSecondPassword(tx)
 	if more := missingFactor(tx, req, unlocks); more != nil {
@@ -157,7 +157,7 @@ func consumeProof(tx *entity.Tx, p *pb.Proved) error {
 	}
 	for key, row := range used.Scan(tx, nil) {
 		if key.Number == p.Id {
-			return errSpent()
+			return errProofUsed()
 		}
 		if row.Device == device && within(tx, row.Until-usedFor.Milliseconds(), usedFor) {
 			lately++
@@ -179,7 +179,7 @@ func consumeProof(tx *entity.Tx, p *pb.Proved) error {
 	return nil
 }
 
-func errSpent() error {
+func errProofUsed() error {
 	return entity.Errorf(entity.Expired, "this does not work any more; begin again")
 }
 

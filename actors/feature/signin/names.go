@@ -51,9 +51,9 @@ func holder(v *entity.View, _ *pb.NameHolderRequest) (*pb.NameHolderResponse, er
 	return resp, nil
 }
 
-// hold decides between two users who have the same name among their credentials: one of them loses it.
+// claim decides between two users who have the same name among their credentials: one of them loses it.
 // An account that exists wins against one that is only reserved.
-func hold(tx *entity.Tx, req *pb.HoldNameRequest) (*pb.HoldNameResponse, error) {
+func claim(tx *entity.Tx, req *pb.HoldNameRequest) (*pb.HoldNameResponse, error) {
 	me, lost := tx.Caller(), &pb.LoseCredentialRequest{Name: req.Name}
 	switch old, held := holders.Get(tx); {
 	case !held, old.UserId == me.User && !req.Reserve:
@@ -80,7 +80,7 @@ func release(tx *entity.Tx, req *pb.ReleaseNameRequest) (*pb.ReleaseNameResponse
 	return &pb.ReleaseNameResponse{}, nil
 }
 
-func leave(tx *entity.Tx, req *pb.LeaveNameRequest) (*pb.LeaveNameResponse, error) {
+func setFormerHolder(tx *entity.Tx, req *pb.LeaveNameRequest) (*pb.LeaveNameResponse, error) {
 	if key := (pb.FormerHolderKey{User: entity.UserNumber(tx.Self().Tenant, req.UserId)}); req.Until == 0 {
 		formerHolders.Delete(tx, key)
 	} else {

@@ -64,8 +64,8 @@ func beginNewNumber(tx *entity.Tx, req *pb.KeepCredentialRequest) {
 	changed(tx, user.Credentials.Edit(tx), pb.Credential_PHONE, pb.SecurityEntry_RESET_ASKED)
 }
 
-// askerLeft ends the wait of a new number together with the device that has asked for it, however that ends.
-func askerLeft(tx *entity.Tx, out *pb.DeviceSignedOut) error {
+// cancelNewNumberOnSignOut ends the wait of a new number together with the device that has asked for it, however that ends.
+func cancelNewNumberOnSignOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	row, _ := newNumbers.Get(tx)
 	if by := row.GetCredential().GetAddedBy(); by == out.DeviceId || out.DeviceId == "" && by != tx.Caller().Device {
 		dropNewNumber(tx)

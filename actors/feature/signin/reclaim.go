@@ -51,8 +51,8 @@ func scheduleReclaim(tx *entity.Tx, row *pb.TakeBack) (over bool) {
 	return over
 }
 
-// endTakeBack runs as the device that has last asked. It may run early.
-func endTakeBack(tx *entity.Tx, _ *pb.EndTakeBackRequest) (*pb.EndTakeBackResponse, error) {
+// finishReclaim runs as the device that has last asked. It may run early.
+func finishReclaim(tx *entity.Tx, _ *pb.EndTakeBackRequest) (*pb.EndTakeBackResponse, error) {
 	switch row := reclaims.Edit(tx); {
 	case row.Credential == nil || row.Device != tx.Caller().Device || !scheduleReclaim(tx, row):
 	case owns(tx, &pb.Proved{Credential: row.Credential}):
@@ -79,8 +79,8 @@ func reclaimAccount(tx *entity.Tx, row *pb.TakeBack) {
 	changed(tx, own, row.Credential.Way, pb.SecurityEntry_TAKEN_BACK)
 }
 
-// stopTakeBack needs the anchor, and no trust: a thief can take that away.
-func stopTakeBack(tx *entity.Tx, req *pb.ObjectToTakeBackRequest) (*pb.ObjectToTakeBackResponse, error) {
+// rejectReclaim needs the anchor, and no trust: a thief can take that away.
+func rejectReclaim(tx *entity.Tx, req *pb.ObjectToTakeBackRequest) (*pb.ObjectToTakeBackResponse, error) {
 	if err := requireSignedIn(tx); err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ var resetDelay = policy.NewDuration("second_password_reset", 7*day, policy.Setti
 func askReset(tx *entity.Tx, req *pb.AskResetRequest) (*pb.AskResetResponse, error) {
 	switch {
 	case !owns(tx, req.First) || used.Has(tx, pb.UsedProofKey{Number: req.First.Id}):
-		return nil, errSpent()
+		return nil, errProofUsed()
 	case reclaims.Has(tx):
 		return nil, requireNoReclaim(tx)
 	case req.First.Credential.Way == pb.Credential_OTHER_DEVICE:

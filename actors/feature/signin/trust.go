@@ -246,9 +246,9 @@ func recognize(tx *entity.Tx, req *pb.RecognizeDeviceRequest) (*pb.RecognizeDevi
 	return &pb.RecognizeDeviceResponse{}, nil
 }
 
-// signedOut withdraws the approval of a link, which that device may have given. A device that a trusted
+// revokeTrustOnSignOut withdraws the approval of a link, which that device may have given. A device that a trusted
 // one has signed out may be stolen, so it is a stranger again.
-func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
+func revokeTrustOnSignOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	drop(tx, user.Credential(tx, pb.Credential_OTHER_DEVICE))
 	if out.Replaced || requireTrusted(tx) != nil {
 		return nil
@@ -261,21 +261,23 @@ func signedOut(tx *entity.Tx, out *pb.DeviceSignedOut) error {
 	return nil
 }
 
-func deletes(tx *entity.Tx, _ *pb.DeleteAccountRequest) error { return requireConfirmed(tx) }
+func beforeDeleteAccount(tx *entity.Tx, _ *pb.DeleteAccountRequest) error {
+	return requireConfirmed(tx)
+}
 
 func trusted[Req proto.Message](tx *entity.Tx, _ Req) error {
 	return cmp.Or(requireTrusted(tx), requireNoReclaim(tx))
 }
 
-func downloads(tx *entity.Tx, req *pb.TakeExportRequest) error {
+func beforeDownloadExport(tx *entity.Tx, req *pb.TakeExportRequest) error {
 	if req.Operator {
 		return nil
 	}
 	return trusted(tx, req)
 }
 
-// signsOut keeps a device that waits from keeping the owner out until its wait is over.
-func signsOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) error {
+// beforeSignOutDevice keeps a device that waits from keeping the owner out until its wait is over.
+func beforeSignOutDevice(tx *entity.Tx, req *pb.SignOutDeviceRequest) error {
 	if req.GetDeviceId() == tx.Caller().Device {
 		return nil
 	}

@@ -101,9 +101,9 @@ func autoDelete(v *entity.View, _ *pb.AutoDeleteRequest) (*pb.AutoDeleteResponse
 	return &pb.AutoDeleteResponse{Seconds: last.Seconds}, nil
 }
 
-// sent sets the timer when a message is sent that will expire, unless the timer is already
+// onMessageSent sets the timer when a message is sent that will expire, unless the timer is already
 // set.
-func sent(tx *entity.Tx, _ *pb.MessageSent) error {
+func onMessageSent(tx *entity.Tx, _ *pb.MessageSent) error {
 	last, ok := currentSection(tx)
 	if !ok || last.Seconds == 0 || last.Timed {
 		return nil

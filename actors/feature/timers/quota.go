@@ -25,12 +25,12 @@ func chargeDailyQuota(tx *entity.Tx, row *pb.ScheduledMessage) error {
 	return nil
 }
 
-func booked(v *entity.View, req *pb.BookedRequest) (*pb.BookedResponse, error) {
+func quotaUsed(v *entity.View, req *pb.BookedRequest) (*pb.BookedResponse, error) {
 	row, _ := dailyUsage.Get(v, pb.BookedDayKey{Day: uint64(req.Day)})
 	return &pb.BookedResponse{Kib: row.GetKib()}, nil
 }
 
-func book(tx *entity.Tx, req *pb.BookRequest) (*pb.BookResponse, error) {
+func spendQuota(tx *entity.Tx, req *pb.BookRequest) (*pb.BookResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
 	}

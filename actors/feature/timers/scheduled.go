@@ -208,9 +208,9 @@ func predatesReclaim(row *pb.ScheduledMessage, author *pb.PersonStandingResponse
 	return author.GetTakenBackAt() != 0 && (after < 0 || after < onItsWay && row.ChangedBy != author.TakenBackBy)
 }
 
-// peerErased deletes what waits for an erased person, or the next one with their id would get it. The
+// beforeForgetPerson deletes what waits for an erased person, or the next one with their id would get it. The
 // timers then find nothing.
-func peerErased(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	if conversation.Of(tx).GetType() == pb.Conversation_DIRECT && conversation.Members.Has(tx, pb.MemberKey{User: req.User}) && waitingHead.Has(tx) {
 		var files []string
 		for _, row := range waiting.Scan(tx, nil) {
@@ -223,8 +223,8 @@ func peerErased(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
-// dissolved begins to delete what waits for a tribe, whose posts all go with it.
-func dissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
+// onGroupDissolved begins to delete what waits for a tribe, whose posts all go with it.
+func onGroupDissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	if conversation.Of(tx).Type == pb.Conversation_TRIBE && waiting.Any(tx, nil) {
 		tx.Continue(&pb.DropScheduledRequest{})
 	}
@@ -306,8 +306,8 @@ func dispatch(tx *entity.Tx, key pb.ScheduledMessageKey) {
 	tx.Continue(&pb.SettleScheduledRequest{Member: key.Member, Id: key.Id})
 }
 
-// sending notes that a scheduled message was sent. A refusal takes that back, like all else.
-func sending(tx *entity.Tx, _ *pb.SendRequest) error {
+// beforeSend notes that a scheduled message was sent. A refusal takes that back, like all else.
+func beforeSend(tx *entity.Tx, _ *pb.SendRequest) error {
 	if tx.IsTell() {
 		markSent(tx, true)
 	}
@@ -321,7 +321,7 @@ func markSent(tx *entity.Tx, sent bool) (before bool) {
 	return before
 }
 
-func settleScheduled(tx *entity.Tx, req *pb.SettleScheduledRequest) (*pb.SettleScheduledResponse, error) {
+func finishScheduled(tx *entity.Tx, req *pb.SettleScheduledRequest) (*pb.SettleScheduledResponse, error) {
 	key, sent := pb.ScheduledMessageKey{Member: req.Member, Id: req.Id}, markSent(tx, false)
 	switch row := waiting.Edit(tx, key); {
 	case !row.Leaving: // An erasure has deleted it.

@@ -15,7 +15,7 @@ var Feature = entity.Feature{Name: "timers", Parts: []entity.Part{
 	entity.Command(setAutoDelete),
 	entity.Query(autoDelete),
 	entity.Command(expire),
-	entity.After(sent),
+	entity.After(onMessageSent),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 
 	entity.Command(schedule),
@@ -23,13 +23,13 @@ var Feature = entity.Feature{Name: "timers", Parts: []entity.Part{
 	entity.Command(cancelScheduled),
 	entity.Query(scheduled),
 	entity.Command(sendScheduled),
-	entity.Before(sending),
-	entity.Command(settleScheduled),
-	entity.After(dissolved),
+	entity.Before(beforeSend),
+	entity.Command(finishScheduled),
+	entity.After(onGroupDissolved),
 	entity.Command(dropScheduled),
-	entity.Before(peerErased),
-	entity.Query(booked),
-	entity.Command(book),
+	entity.Before(beforeForgetPerson),
+	entity.Query(quotaUsed),
+	entity.Command(spendQuota),
 }}
 
 const day = 24 * time.Hour

@@ -330,9 +330,9 @@ func tellAuthor(tx *entity.Tx, author string, notice *pb.RemovalNotice) {
 	}
 }
 
-// revoking tells the author of a post or a comment that a moderator deletes it without a case. If that is refused, nothing happens.
+// beforeRevoke tells the author of a post or a comment that a moderator deletes it without a case. If that is refused, nothing happens.
 // Others who may delete it give no reason: any member could write to anybody that way, past a block.
-func revoking(tx *entity.Tx, req *pb.RevokeRequest) error {
+func beforeRevoke(tx *entity.Tx, req *pb.RevokeRequest) error {
 	notice, moderates := &pb.RemovalNotice{ConversationId: tx.Self().ID, Kind: pb.ReportCase_POST, Seq: req.Seq, Reason: req.Reason}, false
 	switch {
 	case conversation.HasPosts(tx):
@@ -393,9 +393,9 @@ func forgetInCases(tx *entity.Tx, erased *pb.Member) {
 	}
 }
 
-// lapse closes a case whose time is over. Without an id it closes the next cases of a tribe that has ended, except
+// expire closes a case whose time is over. Without an id it closes the next cases of a tribe that has ended, except
 // those of the operator: otherwise an owner could destroy the evidence.
-func lapse(tx *entity.Tx, req *pb.ReportLapsesRequest) (*pb.ReportLapsesResponse, error) {
+func expire(tx *entity.Tx, req *pb.ReportLapsesRequest) (*pb.ReportLapsesResponse, error) {
 	if req.CaseId == 0 {
 		closed := 0
 		for key, c := range cases.Scan(tx, nil) {

@@ -53,8 +53,8 @@ func tellOfEndAfter(tx *entity.Tx, user uint64) {
 	tx.TellAtAnonymous(nil, tx.Now().Add(time.Millisecond), &pb.TellOfTribeEndRequest{After: user})
 }
 
-// tellOfEnd gives members a notice that the tribe is in its last days, or withdraws it. Who does not look in would lose their posts without a word.
-func tellOfEnd(tx *entity.Tx, req *pb.TellOfTribeEndRequest) (*pb.TellOfTribeEndResponse, error) {
+// notifyDissolved gives members a notice that the tribe is in its last days, or withdraws it. Who does not look in would lose their posts without a word.
+func notifyDissolved(tx *entity.Tx, req *pb.TellOfTribeEndRequest) (*pb.TellOfTribeEndResponse, error) {
 	info, left := conversation.Of(tx), endNoticeBatch
 	if !isTribe(tx) || info.DissolvedAt != 0 {
 		return &pb.TellOfTribeEndResponse{}, nil
@@ -103,16 +103,16 @@ func graceEnds(tx *entity.Tx, req *pb.TribeGraceEndsRequest) (*pb.TribeGraceEnds
 	return &pb.TribeGraceEndsResponse{}, nil
 }
 
-// dissolvingAtOnce lets only the tenant end a tribe without its days of grace.
-func dissolvingAtOnce(tx *entity.Tx, _ *pb.DissolveRequest) error {
+// beforeDissolve lets only the tenant end a tribe without its days of grace.
+func beforeDissolve(tx *entity.Tx, _ *pb.DissolveRequest) error {
 	if _, _, err := require(tx); err == nil && !tx.Caller().IsTenant() {
 		return entity.Errorf(entity.Invalid, "a tribe gets days of grace: use Tribes.Dissolve")
 	}
 	return nil
 }
 
-// closingPage tells the members of a tribe that has ended without its days of grace, before they are let go.
-func closingPage(tx *entity.Tx, req *pb.DissolvePageRequest) error {
+// beforeDissolvePage tells the members of a tribe that has ended without its days of grace, before they are let go.
+func beforeDissolvePage(tx *entity.Tx, req *pb.DissolvePageRequest) error {
 	if info := conversation.Of(tx); !isTribe(tx) || info.DissolvedAt == 0 || info.Frozen {
 		return nil
 	}
@@ -125,8 +125,8 @@ func closingPage(tx *entity.Tx, req *pb.DissolvePageRequest) error {
 	return nil
 }
 
-// dissolved runs however a tribe, or a group of one, has come to its end.
-func dissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
+// onGroupDissolved runs however a tribe, or a group of one, has come to its end.
+func onGroupDissolved(tx *entity.Tx, _ *pb.GroupDissolved) error {
 	if inTribe(tx) {
 		tell(tx, conversation.Of(tx).Under, &pb.AdoptTribeGroupRequest{GroupId: tx.Self().ID, Ended: true})
 	}

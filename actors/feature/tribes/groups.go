@@ -52,7 +52,7 @@ func createGroup(tx *entity.Tx, req *pb.CreateTribeGroupRequest) (*pb.CreateTrib
 	return &pb.CreateTribeGroupResponse{ConversationId: tx.Self().ID}, conversation.RequireNameRights(tx, me, req.Name, req.Announcement)
 }
 
-func standing(v *entity.View, req *pb.TribeStandingRequest) (*pb.TribeStandingResponse, error) {
+func memberStatus(v *entity.View, req *pb.TribeStandingRequest) (*pb.TribeStandingResponse, error) {
 	m, here := conversation.Member(v, req.UserId)
 	if !here {
 		return &pb.TribeStandingResponse{}, nil
@@ -120,8 +120,8 @@ func askTribe(tx *entity.Tx, users []string) (*pb.TribeAdmitsResponse, error) {
 	return entity.Ask[*pb.TribeAdmitsResponse](tx, &pb.TribeAdmitsRequest{ConversationId: conversation.Of(tx).Under, UserIds: users, Shuts: since.GetCount()})
 }
 
-// inviting refuses invitations that nobody could accept. It leaves all other refusals to Groups.Invite.
-func inviting(tx *entity.Tx, req *pb.InviteRequest) error {
+// beforeInvite refuses invitations that nobody could accept. It leaves all other refusals to Groups.Invite.
+func beforeInvite(tx *entity.Tx, req *pb.InviteRequest) error {
 	_, here := conversation.Member(tx, tx.Caller().User)
 	if !here || !inTribe(tx) || len(req.UserIds) > conversation.MaxInvites.Of(tx) {
 		return nil
@@ -140,7 +140,7 @@ func inTribe(v entity.Viewer) bool {
 	return info.GetType() == pb.Conversation_GROUP && info.Under != 0
 }
 
-func takingOut(tx *entity.Tx, _ *pb.TakeOutRequest) error {
+func beforeEvict(tx *entity.Tx, _ *pb.TakeOutRequest) error {
 	invalidateAdmissions(tx)
 	return nil
 }
@@ -154,8 +154,8 @@ func invalidateAdmissions(tx *entity.Tx) {
 	}
 }
 
-// adopt runs on the tribe, which has the last word about a new group.
-func adopt(tx *entity.Tx, req *pb.AdoptTribeGroupRequest) (*pb.AdoptTribeGroupResponse, error) {
+// attachGroup runs on the tribe, which has the last word about a new group.
+func attachGroup(tx *entity.Tx, req *pb.AdoptTribeGroupRequest) (*pb.AdoptTribeGroupResponse, error) {
 	switch key := (pb.TribeGroupKey{Conversation: req.GroupId}); {
 	case req.Ended && groups.Has(tx, key):
 		groups.Delete(tx, key)

@@ -80,12 +80,12 @@ func joinRecordKind(how pb.Admission_How) pb.TribeRecord_What {
 	}[how]
 }
 
-func memberLeft(tx *entity.Tx, e *pb.MemberLeft) error {
+func onMemberLeft(tx *entity.Tx, e *pb.MemberLeft) error {
 	recordExit(tx, e.UserId, &pb.TribeRecord{What: pb.TribeRecord_LEFT})
 	return nil
 }
 
-func memberRemoved(tx *entity.Tx, e *pb.MemberRemoved) error {
+func onMemberRemoved(tx *entity.Tx, e *pb.MemberRemoved) error {
 	if isTribe(tx) {
 		by, _ := conversation.Member(tx, tx.Caller().User)
 		recordExit(tx, e.UserId, &pb.TribeRecord{What: pb.TribeRecord_REMOVED, By: by.GetNumber()})
@@ -107,9 +107,9 @@ func recordExit(tx *entity.Tx, id string, row *pb.TribeRecord) {
 	removeFromGroups(tx, id, row.What == pb.TribeRecord_REMOVED)
 }
 
-// banning reaches the groups of somebody who has left before their ban, which then has no event, and deletes their messages there
+// beforeRemove reaches the groups of somebody who has left before their ban, which then has no event, and deletes their messages there
 // if the ban says so. If it is refused, nothing happens.
-func banning(tx *entity.Tx, req *pb.RemoveRequest) error {
+func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 	m, here := conversation.Member(tx, req.UserId)
 	if m == nil || !isTribe(tx) {
 		return nil
@@ -155,7 +155,7 @@ func dropRecords(tx *entity.Tx, member uint32, keep int) {
 	}
 }
 
-func recordsEnd(tx *entity.Tx, req *pb.TribeRecordsEndRequest) (*pb.TribeRecordsEndResponse, error) {
+func expireRecords(tx *entity.Tx, req *pb.TribeRecordsEndRequest) (*pb.TribeRecordsEndResponse, error) {
 	last := int64(0)
 	for _, row := range recordRows.Scan(tx, pb.TribeRecordByMember(req.Member)) {
 		last = row.At
@@ -168,7 +168,7 @@ func recordsEnd(tx *entity.Tx, req *pb.TribeRecordsEndRequest) (*pb.TribeRecords
 	return &pb.TribeRecordsEndResponse{}, nil
 }
 
-func records(v *entity.View, req *pb.TribeRecordsRequest) (*pb.TribeRecordsResponse, error) {
+func membershipLog(v *entity.View, req *pb.TribeRecordsRequest) (*pb.TribeRecordsResponse, error) {
 	me, err := conversation.RequireReader(v)
 	if err != nil {
 		return nil, err
@@ -217,8 +217,8 @@ func recordsBefore(v *entity.View, id string, before uint64) iter.Seq[pb.TribeRe
 	}
 }
 
-// forgotten runs after groups has let an erased person leave.
-func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
+// beforeForgetPerson runs after groups has let an erased person leave.
+func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	m, known := conversation.Members.Get(tx, pb.MemberKey{User: req.User})
 	if !known || !conversation.HasPosts(tx) {
 		return nil
@@ -236,8 +236,8 @@ func forgotten(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
-// handingOver refuses to give a tribe to a member who has enough. It runs before the caller has been checked.
-func handingOver(tx *entity.Tx, req *pb.SetRoleRequest) error {
+// beforeSetRole refuses to give a tribe to a member who has enough. It runs before the caller has been checked.
+func beforeSetRole(tx *entity.Tx, req *pb.SetRoleRequest) error {
 	_, me, err := require(tx)
 	if _, there := conversation.Member(tx, req.UserId); err != nil || !there || me.Role != pb.Role_OWNER || req.Role != pb.Role_OWNER || req.UserId == me.UserId {
 		return nil
@@ -249,7 +249,7 @@ func handingOver(tx *entity.Tx, req *pb.SetRoleRequest) error {
 	return err
 }
 
-func roleChanged(tx *entity.Tx, e *pb.RoleChanged) error {
+func onRoleChanged(tx *entity.Tx, e *pb.RoleChanged) error {
 	if isTribe(tx) {
 		tx.Tell(entity.User(tx.Self().Tenant, e.UserId), &pb.BelongsToTribeRequest{ConversationId: tx.Self().ID, Owner: e.Role == pb.Role_OWNER})
 	}
@@ -286,7 +286,7 @@ func list(v *entity.View, req *pb.ListTribesRequest) (*pb.ListTribesResponse, er
 	return resp, nil
 }
 
-func room(v *entity.View, _ *pb.RoomForTribeRequest) (*pb.RoomForTribeResponse, error) {
+func checkLimits(v *entity.View, _ *pb.RoomForTribeRequest) (*pb.RoomForTribeResponse, error) {
 	return capacityOf(v), nil
 }
 
@@ -300,8 +300,8 @@ func capacityOf(v entity.Viewer) *pb.RoomForTribeResponse {
 	return &pb.RoomForTribeResponse{ToJoin: joined < maxJoined.Of(v), ToOwn: owned < maxOwned.Of(v)}
 }
 
-// belongs enforces the limits: who has got past them, because somebody has added them or with many calls at once, leaves again.
-func belongs(tx *entity.Tx, req *pb.BelongsToTribeRequest) (*pb.BelongsToTribeResponse, error) {
+// syncMembership enforces the limits: who has got past them, because somebody has added them or with many calls at once, leaves again.
+func syncMembership(tx *entity.Tx, req *pb.BelongsToTribeRequest) (*pb.BelongsToTribeResponse, error) {
 	key := pb.OwnTribeKey{Conversation: req.ConversationId}
 	d, known := user.Dialogs.Get(tx, pb.DialogKey(key))
 	switch has := capacityOf(tx); {
@@ -314,7 +314,7 @@ func belongs(tx *entity.Tx, req *pb.BelongsToTribeRequest) (*pb.BelongsToTribeRe
 	return &pb.BelongsToTribeResponse{}, nil
 }
 
-func dialogLeft(tx *entity.Tx, e *pb.DialogLeft) error {
+func onDialogLeft(tx *entity.Tx, e *pb.DialogLeft) error {
 	if key := (pb.OwnTribeKey{Conversation: e.ConversationId}); user.Tribes.Has(tx, key) {
 		user.Tribes.Delete(tx, key)
 	}

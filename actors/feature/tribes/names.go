@@ -116,12 +116,12 @@ func latinize(name string) string {
 	}, name)
 }
 
-func holder(v *entity.View, _ *pb.TribeNameHolderRequest) (*pb.TribeNameHolderResponse, error) {
+func nameHolder(v *entity.View, _ *pb.TribeNameHolderRequest) (*pb.TribeNameHolderResponse, error) {
 	row, _ := names.Get(v)
 	return &pb.TribeNameHolderResponse{ConversationId: row.GetConversationId()}, nil
 }
 
-func claim(tx *entity.Tx, req *pb.ClaimTribeNameRequest) (*pb.ClaimTribeNameResponse, error) {
+func claimName(tx *entity.Tx, req *pb.ClaimTribeNameRequest) (*pb.ClaimTribeNameResponse, error) {
 	row, taken := names.Get(tx)
 	switch own := row.GetConversationId() == req.ConversationId; {
 	case req.Ended && own:
@@ -135,7 +135,7 @@ func claim(tx *entity.Tx, req *pb.ClaimTribeNameRequest) (*pb.ClaimTribeNameResp
 	return &pb.ClaimTribeNameResponse{}, nil
 }
 
-func lost(tx *entity.Tx, req *pb.TribeNameLostRequest) (*pb.TribeNameLostResponse, error) {
+func nameLost(tx *entity.Tx, req *pb.TribeNameLostRequest) (*pb.TribeNameLostResponse, error) {
 	was, _ := conversation.Tribes.Get(tx)
 	if was.GetClaimed() != req.Name {
 		return &pb.TribeNameLostResponse{}, nil

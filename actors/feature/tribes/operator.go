@@ -37,7 +37,7 @@ func syncOperatorQueue(tx *entity.Tx, id uint64, c *pb.ReportCase, closed bool) 
 // PendingOperatorCases returns how many cases wait for the operator. v is a view of entity.TenantRef.
 func PendingOperatorCases(v entity.Viewer) *pb.OperatorCases { return waitingCounts.Edit(v) }
 
-func fileForOperator(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportResponse, error) {
+func updateQueue(tx *entity.Tx, req *pb.FileReportRequest) (*pb.FileReportResponse, error) {
 	row, all := req.Row, waitingCounts.Edit(tx)
 	for rank, count := range []*uint32{&all.Grave, &all.Others} {
 		key := pb.OperatorCaseKey{Rank: uint32(rank), Id: row.GetCaseId(), Conversation: row.GetConversationId()}

@@ -26,33 +26,33 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	entity.Command(create),
 	entity.Query(get),
 	entity.Command(change),
-	entity.After(groupChanged),
-	entity.Query(shows),
+	entity.After(onGroupChanged),
+	entity.Query(mayFetchFile),
 
-	entity.Query(holder),
-	entity.Command(claim),
-	entity.Command(lost),
+	entity.Query(nameHolder),
+	entity.Command(claimName),
+	entity.Command(nameLost),
 
 	conversation.OnTribeJoin(onJoin),
-	entity.After(memberLeft),
-	entity.After(memberRemoved),
-	entity.Before(banning),
-	entity.Before(handingOver),
-	entity.After(roleChanged),
-	entity.Query(records),
-	entity.Command(recordsEnd),
-	entity.Before(forgotten),
+	entity.After(onMemberLeft),
+	entity.After(onMemberRemoved),
+	entity.Before(beforeRemove),
+	entity.Before(beforeSetRole),
+	entity.After(onRoleChanged),
+	entity.Query(membershipLog),
+	entity.Command(expireRecords),
+	entity.Before(beforeForgetPerson),
 	entity.Query(list),
-	entity.Query(room),
-	entity.Command(belongs),
-	entity.After(dialogLeft),
+	entity.Query(checkLimits),
+	entity.Command(syncMembership),
+	entity.After(onDialogLeft),
 
 	entity.Command(createGroup),
-	entity.Query(standing),
+	entity.Query(memberStatus),
 	entity.Query(admits),
-	entity.Before(inviting),
-	entity.Before(takingOut),
-	entity.Command(adopt),
+	entity.Before(beforeInvite),
+	entity.Before(beforeEvict),
+	entity.Command(attachGroup),
 	entity.Command(review),
 	entity.Query(listGroups),
 	entity.Query(groupCard),
@@ -61,11 +61,11 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 
 	entity.Command(dissolve),
 	entity.Command(restore),
-	entity.Command(tellOfEnd),
+	entity.Command(notifyDissolved),
 	entity.Command(graceEnds),
-	entity.Before(dissolvingAtOnce),
-	entity.Before(closingPage),
-	entity.After(dissolved),
+	entity.Before(beforeDissolve),
+	entity.Before(beforeDissolvePage),
+	entity.After(onGroupDissolved),
 
 	entity.Command(report),
 	entity.Query(quote),
@@ -73,12 +73,12 @@ var Feature = entity.Feature{Name: "tribes", Parts: []entity.Part{
 	entity.Command(reported),
 	entity.Query(listCases),
 	entity.Command(decide),
-	entity.Command(lapse),
+	entity.Command(expire),
 	entity.Command(removeReported),
-	entity.Before(revoking),
+	entity.Before(beforeRevoke),
 	entity.Command(notify),
 	entity.Query(listNotices),
-	entity.Command(fileForOperator),
+	entity.Command(updateQueue),
 	entity.Query(listWaiting),
 	entity.Verify(pb.Kind_CONVERSATION, check),
 	entity.Verify(pb.Kind_NAME, checkWaiting),
@@ -325,8 +325,8 @@ func dropCover(tx *entity.Tx, t *pb.Tribe) {
 	}
 }
 
-// groupChanged holds Groups.Change to the rules of tribes.
-func groupChanged(tx *entity.Tx, _ *pb.GroupChanged) error {
+// onGroupChanged holds Groups.Change to the rules of tribes.
+func onGroupChanged(tx *entity.Tx, _ *pb.GroupChanged) error {
 	if !isTribe(tx) {
 		return nil
 	}
@@ -358,7 +358,7 @@ func validateAndClaimName(tx *entity.Tx) error {
 	return takeName(tx, info)
 }
 
-func shows(v *entity.View, req *pb.TribeShowsFileRequest) (*pb.TribeShowsFileResponse, error) {
+func mayFetchFile(v *entity.View, req *pb.TribeShowsFileRequest) (*pb.TribeShowsFileResponse, error) {
 	_, _, err := require(v)
 	if cover := conversation.CoverFor(v); cover != nil && cover.Media.Ref == req.Ref {
 		return &pb.TribeShowsFileResponse{Yes: err == nil || shownToStranger(v, "")}, nil

@@ -13,7 +13,7 @@ import (
 // Feature is typing.
 var Feature = entity.Feature{Name: "typing", Parts: []entity.Part{
 	entity.Command(typed),
-	entity.Query(shunned),
+	entity.Query(blockedUsers),
 }}
 
 var maxTypingMembers = policy.NewInt("max_typing_members", 200, policy.Setting[int]{Unit: "members", Min: 0, Max: 500,
@@ -43,8 +43,8 @@ func typed(tx *entity.Tx, req *pb.TypeRequest) (*pb.TypeResponse, error) {
 	return &pb.TypeResponse{}, nil
 }
 
-// shunned runs on the person who types.
-func shunned(v *entity.View, _ *pb.ShunnedRequest) (*pb.ShunnedResponse, error) {
+// blockedUsers runs on the person who types.
+func blockedUsers(v *entity.View, _ *pb.ShunnedRequest) (*pb.ShunnedResponse, error) {
 	resp := &pb.ShunnedResponse{}
 	for key := range user.Blocked.Scan(v, nil) {
 		resp.Users = append(resp.Users, key.User)
