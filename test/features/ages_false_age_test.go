@@ -10,15 +10,15 @@ import (
 	"kith/actors/policy"
 )
 
-var reachingActs = []pb.Act{pb.Act_SEND_MESSAGE, pb.Act_INVITE, pb.Act_FOLLOW}
+var contactActs = []pb.Act{pb.Act_SEND_MESSAGE, pb.Act_INVITE, pb.Act_FOLLOW}
 
 func (s *server) openTo(c entity.Caller, audience pb.Audience) {
-	for _, act := range reachingActs {
+	for _, act := range contactActs {
 		do[*pb.SetPrivacyResponse](s, c, "Privacy.Set", &pb.SetPrivacyRequest{Act: act, Audience: audience})
 	}
 }
 
-func (s *server) save(by, who entity.Caller) {
+func (s *server) saveContact(by, who entity.Caller) {
 	do[*pb.SaveContactResponse](s, by, "Contacts.Save", &pb.SaveContactRequest{UserId: who.User, FirstName: "Leo"})
 }
 
@@ -27,18 +27,18 @@ func (s *server) importBob(c entity.Caller) {
 	do[*pb.ImportContactsResponse](s, c, "Contacts.Import", &pb.ImportContactsRequest{Contacts: []*pb.PhoneContact{{PhoneNumber: "+15550000001", FirstName: "Leo"}}})
 }
 
-// grounds has everything on the side of a minor that lets somebody through. Each returns a group of both, or 0.
-var grounds = map[string]func(s *server, kim, eve entity.Caller) (via uint64){
-	"saved contact": func(s *server, kim, eve entity.Caller) uint64 { s.save(kim, eve); return 0 },
+// accessGrants has everything on the side of a minor that lets somebody through. Each returns a group of both, or 0.
+var accessGrants = map[string]func(s *server, kim, eve entity.Caller) (via uint64){
+	"saved contact": func(s *server, kim, eve entity.Caller) uint64 { s.saveContact(kim, eve); return 0 },
 	"imported contact": func(s *server, kim, eve entity.Caller) uint64 {
 		s.signIn(eve, bobsNumber)
 		do[*pb.SetPrivacyResponse](s, eve, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FIND_BY_NUMBER, Audience: pb.Audience_EVERYBODY})
-		s.after(24 * time.Hour)
+		s.WaitAndSettle(24 * time.Hour)
 		s.importBob(kim)
 		return 0
 	},
 	"exception": func(s *server, kim, eve entity.Caller) uint64 {
-		for _, act := range reachingActs {
+		for _, act := range contactActs {
 			do[*pb.ExceptPrivacyResponse](s, kim, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: act, UserIds: []string{eve.User}, Rule: pb.ExceptPrivacyRequest_ALLOWED})
 		}
 		return 0
@@ -46,7 +46,7 @@ var grounds = map[string]func(s *server, kim, eve entity.Caller) (via uint64){
 	"friend": func(s *server, kim, eve entity.Caller) uint64 { s.befriendIfHeard(eve, kim); return 0 },
 	"friend and contact": func(s *server, kim, eve entity.Caller) uint64 {
 		s.befriendIfHeard(eve, kim)
-		s.save(kim, eve)
+		s.saveContact(kim, eve)
 		return 0
 	},
 	"follower under an open rule": func(s *server, kim, eve entity.Caller) uint64 {
@@ -56,54 +56,54 @@ var grounds = map[string]func(s *server, kim, eve entity.Caller) (via uint64){
 	},
 	"acquainted by a chat": func(s *server, kim, eve entity.Caller) uint64 {
 		s.openTo(kim, pb.Audience_ACQUAINTED)
-		s.openDirect(kim, eve)
-		s.openDirect(eve, kim)
+		s.OpenDirect(kim, eve)
+		s.OpenDirect(eve, kim)
 		return 0
 	},
 	"acquainted by a group": func(s *server, kim, eve entity.Caller) uint64 {
 		s.openTo(kim, pb.Audience_ACQUAINTED)
 		s.befriendIfHeard(eve, kim)
-		group := s.club(eve, kim.User)
-		s.send(kim, group, "hello")
+		group := s.createClosedGroup(eve, kim.User)
+		s.Send(kim, group, "hello")
 		return group
 	},
 	"guardian": func(s *server, kim, eve entity.Caller) uint64 {
 		policy, _ := policy.Profile("kaliu") // It has guardians.
 		s.Policy(policy)
-		s.guardBy(eve, kim)
+		s.makeGuardian(eve, kim)
 		return 0
 	},
 }
 
-// guardBy lets somebody who is almost 18 come of age and become a guardian.
-func (s *server) guardBy(guardian, minor entity.Caller) {
-	s.after(40 * 24 * time.Hour)
+// makeGuardian lets somebody who is almost 18 come of age and become a guardian.
+func (s *server) makeGuardian(guardian, minor entity.Caller) {
+	s.WaitAndSettle(40 * 24 * time.Hour)
 	code := do[*pb.InviteGuardianResponse](s, minor, "Guardians.Invite", &pb.InviteGuardianRequest{}).Code
 	guardian.Device = "tablet" // Not that of the minor.
 	do[*pb.AcceptGuardianResponse](s, guardian, "Guardians.Accept", &pb.AcceptGuardianRequest{Code: code})
 }
 
-// posing returns a minor of 16, and somebody who says that they are almost 18.
-func posing(t *testing.T) (s *server, kim, eve entity.Caller) {
-	s = withAges(t)
-	kim, _ = s.born("kim", s.Now().AddDate(-16, -6, 0).Format(time.DateOnly))
-	eve, _ = s.born("eve", s.Now().AddDate(-18, 0, 5).Format(time.DateOnly))
+// newFalseAgeServer returns a minor of 16, and somebody who says that they are almost 18.
+func newFalseAgeServer(t *testing.T) (s *server, kim, eve entity.Caller) {
+	s = newServerWithAges(t)
+	kim, _ = s.declareAge("kim", s.Now().AddDate(-16, -6, 0).Format(time.DateOnly))
+	eve, _ = s.declareAge("eve", s.Now().AddDate(-18, 0, 5).Format(time.DateOnly))
 	return s, kim, eve
 }
 
-func (s *server) unmask(c entity.Caller) {
+func (s *server) correctToAdult(c entity.Caller) {
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: c.User, BirthDate: adult})
 }
 
-func TestWhoHasPosedBeginsNothingWithAMinorOnAnyGround(t *testing.T) {
-	for name, lay := range grounds {
-		for _, tie := range ties {
-			s, kim, eve := posing(t)
+func TestAges_FalseAgePreventsNewContactWithMinor(t *testing.T) {
+	for name, lay := range accessGrants {
+		for _, tie := range relationships {
+			s, kim, eve := newFalseAgeServer(t)
 			via := lay(s, kim, eve)
 			if !s.card(eve, kim, via).MayInvite {
 				t.Fatalf("%s: it does not let eve through before the correction", name)
 			}
-			s.unmask(eve)
+			s.correctToAdult(eve)
 			if card := s.card(eve, kim, via); card.MayWrite || card.MayInvite {
 				t.Errorf("%s: eve sees %v", name, card)
 				break
@@ -117,29 +117,29 @@ func TestWhoHasPosedBeginsNothingWithAMinorOnAnyGround(t *testing.T) {
 	}
 }
 
-func TestAnAddressBookDoesNotBringBackWhoHasPosed(t *testing.T) {
-	s, kim, eve := posing(t)
+func TestAges_ImportDoesNotUndoFalseAge(t *testing.T) {
+	s, kim, eve := newFalseAgeServer(t)
 	s.befriendIfHeard(eve, kim)
-	s.unmask(eve)
-	grounds["imported contact"](s, kim, eve)
+	s.correctToAdult(eve)
+	accessGrants["imported contact"](s, kim, eve)
 	if got := do[*pb.ListContactsResponse](s, kim, "Contacts.List", &pb.ListContactsRequest{}).Contacts; len(got) != 1 || s.card(eve, kim, 0).MayWrite {
 		t.Errorf("kim has the contacts %v, and eve sees %v; want one who may not write", got, s.card(eve, kim, 0))
 	}
 }
 
-func TestWhoHasPosedCountsAgainAsAFriendOrForAnAdultOrAsASuccessor(t *testing.T) {
+func TestAges_FalseAgeExemptsFriendsAdultsAndSuccessors(t *testing.T) {
 	for name, change := range map[string]func(s *server, kim, eve entity.Caller){
 		"kim asks":      func(s *server, kim, eve entity.Caller) { s.befriendIfHeard(kim, eve) },
-		"kim is of age": func(s *server, _, _ entity.Caller) { s.after(600 * 24 * time.Hour) },
+		"kim is of age": func(s *server, _, _ entity.Caller) { s.WaitAndSettle(600 * 24 * time.Hour) },
 		"eve is erased": func(s *server, kim, eve entity.Caller) {
 			do[*pb.RemoveContactResponse](s, kim, "Contacts.Remove", &pb.RemoveContactRequest{UserId: "eve"})
-			s.succeed(eve)
-			s.save(kim, eve)
+			s.reuseID(eve)
+			s.saveContact(kim, eve)
 		},
 	} {
-		s, kim, eve := posing(t)
-		s.save(kim, eve)
-		s.unmask(eve)
+		s, kim, eve := newFalseAgeServer(t)
+		s.saveContact(kim, eve)
+		s.correctToAdult(eve)
 		before := s.card(eve, kim, 0).MayWrite
 		change(s, kim, eve)
 		if got := []bool{before, s.card(eve, kim, 0).MayWrite}; !slices.Equal(got, []bool{false, true}) {
@@ -148,16 +148,16 @@ func TestWhoHasPosedCountsAgainAsAFriendOrForAnAdultOrAsASuccessor(t *testing.T)
 	}
 }
 
-func TestAModeratorWhoHasPosedGivesThatMinorNoAddress(t *testing.T) {
-	s, kim, eve := posing(t)
+func TestAges_FalseAgeModeratorGivesMinorNoAddress(t *testing.T) {
+	s, kim, eve := newFalseAgeServer(t)
 	s.befriendIfHeard(eve, kim)
-	s.unmask(eve)
-	lea, _ := s.born("lea", "2011-06-15")
-	o := &outing{discussion: &discussion{server: s, people: []entity.Caller{eve, kim, lea}}}
-	o.found("Paddlers")
-	o.seq = o.announce(eve, &pb.CreateGatheringRequest{})
+	s.correctToAdult(eve)
+	lea, _ := s.declareAge("lea", "2011-06-15")
+	o := &meetupFixture{tribeFixture: &tribeFixture{server: s, people: []entity.Caller{eve, kim, lea}}}
+	o.createTribeWithPost("Paddlers")
+	o.seq = o.create(eve, &pb.CreateGatheringRequest{})
 	for who, want := range map[entity.Caller]string{kim: "", lea: "canary lane"} {
-		if _, _ = o.goes(who, 1, 0); o.address(who) != want {
+		if _, _ = o.attend(who, 1, 0); o.address(who) != want {
 			t.Errorf("%s reads the address %q, want %q", who.User, o.address(who), want)
 		}
 	}

@@ -11,159 +11,159 @@ import (
 	"kith/actors/policy"
 )
 
-func (s *server) born(id, date string) (c entity.Caller, refused bool) {
-	s.t.Helper()
-	c = s.signUp(id)
+func (s *server) declareAge(id, date string) (c entity.Caller, refused bool) {
+	s.T.Helper()
+	c = s.SignUp(id)
 	return c, do[*pb.DeclareAgeResponse](s, c, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: date, Country: "US"}).RefusedUntil != 0
 }
 
-func withAges(t *testing.T) *server {
+func newServerWithAges(t *testing.T) *server {
 	s := newServer(t)
 	pol, _ := policy.Profile("baba")
 	s.Policy(pol)
 	return s
 }
 
-func TestAdultStrangersNeitherFindNorBefriendAChild(t *testing.T) {
-	s := withAges(t)
-	kim, _ := s.born("kim", "2011-06-15")
-	mia, _ := s.born("mia", "2011-01-02")
-	eve, _ := s.born("eve", "1980-01-02")
+func TestAges_AdultStrangerCannotFindOrBefriendChild(t *testing.T) {
+	s := newServerWithAges(t)
+	kim, _ := s.declareAge("kim", "2011-06-15")
+	mia, _ := s.declareAge("mia", "2011-01-02")
+	eve, _ := s.declareAge("eve", "1980-01-02")
 	do[*pb.ClaimNameResponse](s, kim, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: "kimmy"})
-	if _, refused := s.try(kim, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE}); refused == nil {
+	if _, refused := s.Try(kim, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE}); refused == nil {
 		t.Error("kim has chosen to accept everybody, want a refusal")
 	}
 	for _, who := range []entity.Caller{mia, eve} {
-		if _, refused := s.try(who, "Profiles.Find", &pb.FindNameRequest{Username: "kimmy"}); (refused != nil) != (who == eve) {
+		if _, refused := s.Try(who, "Profiles.Find", &pb.FindNameRequest{Username: "kimmy"}); (refused != nil) != (who == eve) {
 			t.Errorf("%s looks for kim and gets %v", who.User, refused)
 		}
 		do[*pb.AskFriendResponse](s, who, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim", Text: "write to me"})
 	}
-	got, _ := s.try(kim, "Friends.Requests", s.reg.ByName("Friends.Requests").New())
+	got, _ := s.Try(kim, "Friends.Requests", s.Registry.ByName("Friends.Requests").New())
 	if has := fmt.Sprint(got); !strings.Contains(has, `"mia"`) || strings.Contains(has, `"eve"`) || strings.Contains(has, "write") {
 		t.Errorf("kim has %s, want only the request of mia, without a text", has)
 	}
 }
 
-func TestAChildDoesNotLockOutEverybodyWhoseDeviceIsCalledPhone(t *testing.T) {
-	s := withAges(t)
-	_, child := s.born("kim", "2022-06-15")
-	if _, adult := s.born("ann", "1980-01-02"); !child || adult {
+func TestAges_ChildLocksNoDeviceOfSameName(t *testing.T) {
+	s := newServerWithAges(t)
+	_, child := s.declareAge("kim", "2022-06-15")
+	if _, adult := s.declareAge("ann", "1980-01-02"); !child || adult {
 		t.Errorf("refused: the child %v, the adult %v; want only the child", child, adult)
 	}
 }
 
 const adult = "1990-01-02"
 
-func (s *server) report(by, of entity.Caller, reason string) {
-	s.t.Helper()
+func (s *server) reportAge(by, of entity.Caller, reason string) {
+	s.T.Helper()
 	do[*pb.ReportAgeResponse](s, by, "Ages.Report", &pb.ReportAgeRequest{UserId: of.User, Reason: reason})
 }
 
-func (s *server) reports(of entity.Caller) *pb.AgeReportsResponse {
-	s.t.Helper()
+func (s *server) ageReports(of entity.Caller) *pb.AgeReportsResponse {
+	s.T.Helper()
 	return do[*pb.AgeReportsResponse](s, moderator, "Ages.Reports", &pb.AgeReportsRequest{UserId: of.User})
 }
 
 // contacts returns three people whom somebody has saved.
 func (s *server) contacts(of entity.Caller) (all []entity.Caller) {
 	for i := range 3 {
-		c, _ := s.born(fmt.Sprint("contact", i), adult)
+		c, _ := s.declareAge(fmt.Sprint("contact", i), adult)
 		do[*pb.SaveContactResponse](s, of, "Contacts.Save", &pb.SaveContactRequest{UserId: c.User, FirstName: c.User})
 		all = append(all, c)
 	}
 	return all
 }
 
-func TestFriendsWhoHaveLetThemselvesInFreezeNobody(t *testing.T) {
+func TestAges_AutoAcceptedFriendsCannotFreezeAccount(t *testing.T) {
 	for rule, want := range map[pb.FriendRules_Rule]bool{pb.FriendRules_AT_ONCE: false, pb.FriendRules_CONFIRM: true} {
-		s := withAges(t)
-		ann, _ := s.born("ann", adult)
+		s := newServerWithAges(t)
+		ann, _ := s.declareAge("ann", adult)
 		do[*pb.SetFriendRulesResponse](s, ann, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: rule})
 		for i := range 3 {
-			friend, _ := s.born(fmt.Sprint("friend", i), adult)
+			friend, _ := s.declareAge(fmt.Sprint("friend", i), adult)
 			do[*pb.AskFriendResponse](s, friend, "Friends.Ask", &pb.AskFriendRequest{UserId: "ann"})
 			do[*pb.AcceptFriendResponse](s, ann, "Friends.Accept", &pb.AcceptFriendRequest{UserId: friend.User})
-			s.report(friend, ann, "a child")
+			s.reportAge(friend, ann, "a child")
 		}
-		if frozen := s.reports(ann).FrozenUntil != 0; frozen != want {
+		if frozen := s.ageReports(ann).FrozenUntil != 0; frozen != want {
 			t.Errorf("%s: frozen = %v, want %v", rule, frozen, want)
 		}
 	}
 }
 
-func TestReportsFreezeAnAccountOnlyOnce(t *testing.T) {
-	s := withAges(t)
-	ann, _ := s.born("ann", adult)
+func TestAges_ReportsFreezeAccountOnce(t *testing.T) {
+	s := newServerWithAges(t)
+	ann, _ := s.declareAge("ann", adult)
 	all := s.contacts(ann)
 	for _, want := range []bool{true, false} {
 		for _, c := range all {
-			s.report(c, ann, "a child")
+			s.reportAge(c, ann, "a child")
 		}
-		if got := s.reports(ann); len(got.Reports) != 3 || got.FrozenUntil != 0 != want {
+		if got := s.ageReports(ann); len(got.Reports) != 3 || got.FrozenUntil != 0 != want {
 			t.Errorf("%v, want three reports, and frozen = %v", got, want)
 		}
-		s.after(15 * 24 * time.Hour)
+		s.WaitAndSettle(15 * 24 * time.Hour)
 	}
 }
 
-func TestReportsOfPeopleWhoAreNoLongerCloseFreezeNobody(t *testing.T) {
-	s := withAges(t)
-	ann, _ := s.born("ann", adult)
+func TestAges_FormerContactsCannotFreezeAccount(t *testing.T) {
+	s := newServerWithAges(t)
+	ann, _ := s.declareAge("ann", adult)
 	all := s.contacts(ann)
-	s.report(all[0], ann, "a child")
-	s.report(all[1], ann, "a child")
-	s.block(ann, all[0])
-	if s.report(all[2], ann, "a child"); s.reports(ann).FrozenUntil != 0 {
+	s.reportAge(all[0], ann, "a child")
+	s.reportAge(all[1], ann, "a child")
+	s.Block(ann, all[0])
+	if s.reportAge(all[2], ann, "a child"); s.ageReports(ann).FrozenUntil != 0 {
 		t.Error("ann is frozen")
 	}
 }
 
-func TestLaterReportsBuryNoEarlierOneAndARepeatArrives(t *testing.T) {
-	s := withAges(t)
-	kim, _ := s.born("kim", adult)
-	teacher := s.signUp("teacher")
-	s.report(teacher, kim, "in my class")
+func TestAges_LaterReportsKeepEarlierOnes(t *testing.T) {
+	s := newServerWithAges(t)
+	kim, _ := s.declareAge("kim", adult)
+	teacher := s.SignUp("teacher")
+	s.reportAge(teacher, kim, "in my class")
 	for i := range 20 {
-		s.report(s.signUp(fmt.Sprint("noise", i)), kim, "lol")
+		s.reportAge(s.SignUp(fmt.Sprint("noise", i)), kim, "lol")
 	}
-	if got := s.reports(kim).Reports; got[0].Reason != "in my class" {
+	if got := s.ageReports(kim).Reports; got[0].Reason != "in my class" {
 		t.Errorf("the reports are %v", got)
 	}
 	do[*pb.DismissAgeReportsResponse](s, moderator, "Ages.Dismiss", &pb.DismissAgeReportsRequest{UserId: "kim"})
-	if s.report(teacher, kim, "here is proof"); len(s.reports(kim).Reports) != 1 {
+	if s.reportAge(teacher, kim, "here is proof"); len(s.ageReports(kim).Reports) != 1 {
 		t.Error("a report with new evidence has not arrived")
 	}
 }
 
-func TestACorrectedAgeOutlastsTheTokenThatWasWrong(t *testing.T) {
-	s := withAges(t)
+func TestAges_CorrectionOverridesWrongToken(t *testing.T) {
+	s := newServerWithAges(t)
 	kim := caller(1, "kim")
 	connect := &pb.ConnectDeviceRequest{BirthDate: 19900102}
-	s.callInside(kim, "Devices.Connect", connect)
+	s.CallInternal(kim, "Devices.Connect", connect)
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2011-06-15"})
-	if s.callInside(kim, "Devices.Connect", connect); s.reports(kim).Band != pb.AgeBand_FROM_14_TO_15 {
-		t.Errorf("the band is %s", s.reports(kim).Band)
+	if s.CallInternal(kim, "Devices.Connect", connect); s.ageReports(kim).Band != pb.AgeBand_FROM_14_TO_15 {
+		t.Errorf("the band is %s", s.ageReports(kim).Band)
 	}
 }
 
-func TestACorrectionThatConfirmsAnAgeOutlastsALaterToken(t *testing.T) {
-	s := withAges(t)
-	kim, _ := s.born("kim", "2011-06-15")
+func TestAges_ConfirmationOverridesLaterToken(t *testing.T) {
+	s := newServerWithAges(t)
+	kim, _ := s.declareAge("kim", "2011-06-15")
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2011-06-15"})
-	if s.callInside(kim, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: 19900102}); s.reports(kim).Band != pb.AgeBand_FROM_14_TO_15 {
-		t.Errorf("the band is %s", s.reports(kim).Band)
+	if s.CallInternal(kim, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: 19900102}); s.ageReports(kim).Band != pb.AgeBand_FROM_14_TO_15 {
+		t.Errorf("the band is %s", s.ageReports(kim).Band)
 	}
 }
 
-func TestAnErasedChildIsRefusedOnTheirDeviceAndNobodyElseIsErased(t *testing.T) {
-	s := withAges(t)
+func TestAges_ErasedChildIsRefusedOnOwnDeviceOnly(t *testing.T) {
+	s := newServerWithAges(t)
 	kim, again := caller(1, "kim"), caller(1, "kim2")
 	kim.Device, again.Device = "4f1c09b27ad3e865", "4f1c09b27ad3e865"
 	declare := &pb.DeclareAgeRequest{BirthDate: adult, Country: "US"}
-	s.callInside(kim, "Devices.Connect", &pb.ConnectDeviceRequest{})
+	s.CallInternal(kim, "Devices.Connect", &pb.ConnectDeviceRequest{})
 	do[*pb.DeclareAgeResponse](s, kim, "Ages.Declare", declare)
-	if _, refused := s.try(moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2011-06-15", Erase: true}); refused == nil {
+	if _, refused := s.Try(moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2011-06-15", Erase: true}); refused == nil {
 		t.Error("the operator wanted to erase somebody who is old enough, and was not told that")
 	}
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2016-06-15", Erase: true})
@@ -172,23 +172,23 @@ func TestAnErasedChildIsRefusedOnTheirDeviceAndNobodyElseIsErased(t *testing.T) 
 	}
 }
 
-func TestStrangersLoseWhatTheyHadBegunWithSomebodyWhoTurnsOutToBeAMinor(t *testing.T) {
-	s := withAges(t)
-	kim, _ := s.born("kim", adult)
-	asker, _ := s.born("asker", adult)
-	writer, _ := s.born("writer", adult)
-	aunt, _ := s.born("aunt", adult)
+func TestAges_CorrectionToMinorEndsTiesWithStrangers(t *testing.T) {
+	s := newServerWithAges(t)
+	kim, _ := s.declareAge("kim", adult)
+	asker, _ := s.declareAge("asker", adult)
+	writer, _ := s.declareAge("writer", adult)
+	aunt, _ := s.declareAge("aunt", adult)
 	opens := func(c entity.Caller) uint64 {
 		return do[*pb.OpenDirectResponse](s, c, "Directs.Open", &pb.OpenDirectRequest{UserId: "kim"}).ConversationId
 	}
 	chats := []uint64{opens(asker)}
 	do[*pb.SetPrivacyResponse](s, kim, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: pb.Audience_EVERYBODY})
-	chats = append(chats, opens(writer), s.openDirect(kim, aunt))
+	chats = append(chats, opens(writer), s.OpenDirect(kim, aunt))
 	do[*pb.AskFriendResponse](s, asker, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim", Text: "hello"})
-	s.club(asker, "kim")
+	s.createClosedGroup(asker, "kim")
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2012-06-15"})
 	for i, c := range []entity.Caller{asker, writer, aunt} {
-		s.send(c, chats[i], "afterwards")
+		s.Send(c, chats[i], "afterwards")
 		if got := s.texts(kim, chats[i]); len(got) > 0 != (c == aunt) {
 			t.Errorf("kim reads %q from %s, want only what the aunt writes, whom kim has answered", got, c.User)
 		}
@@ -198,21 +198,21 @@ func TestStrangersLoseWhatTheyHadBegunWithSomebodyWhoTurnsOutToBeAMinor(t *testi
 	}
 }
 
-func TestFriendsWhoHaveLetThemselvesInAreStrangersToAMinor(t *testing.T) {
-	s := withAges(t)
-	kim, _ := s.born("kim", adult)
-	aunt, _ := s.born("aunt", adult)
+func TestAges_AutoAcceptedFriendsAreStrangersToMinor(t *testing.T) {
+	s := newServerWithAges(t)
+	kim, _ := s.declareAge("kim", adult)
+	aunt, _ := s.declareAge("aunt", adult)
 	do[*pb.AskFriendResponse](s, aunt, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim"})
 	do[*pb.AcceptFriendResponse](s, kim, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "aunt"})
 	do[*pb.SetFriendRulesResponse](s, kim, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
 	var eve entity.Caller
 	for i := range 120 { // More than one page.
-		eve = s.signUp(fmt.Sprint("stranger", i))
+		eve = s.SignUp(fmt.Sprint("stranger", i))
 		do[*pb.AskFriendResponse](s, eve, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim"})
 	}
 	chat := do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "kim"}).ConversationId
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2012-06-15"})
-	s.send(eve, chat, "afterwards")
+	s.Send(eve, chat, "afterwards")
 	if got := s.friends(kim); len(got) != 1 || got[0].UserId != "aunt" || len(s.friends(eve))+len(s.texts(kim, chat)) > 0 {
 		t.Errorf("kim has %d friends and reads %q, want only the aunt", len(got), s.texts(kim, chat))
 	}
@@ -222,64 +222,64 @@ func (s *server) friends(c entity.Caller) []*pb.Friend {
 	return do[*pb.ListFriendsResponse](s, c, "Friends.List", &pb.ListFriendsRequest{}).Friends
 }
 
-func TestWhoHasPosedAsAMinorLosesTheirFriendsAmongMinors(t *testing.T) {
-	s := withAges(t)
-	eve, _ := s.born("eve", "2011-06-15")
-	kim, _ := s.born("kim", "2011-06-15")
-	mia, _ := s.born("mia", "2011-06-15")
-	ann, _ := s.born("ann", adult)
+func TestAges_FalseAgeEndsFriendshipsWithMinors(t *testing.T) {
+	s := newServerWithAges(t)
+	eve, _ := s.declareAge("eve", "2011-06-15")
+	kim, _ := s.declareAge("kim", "2011-06-15")
+	mia, _ := s.declareAge("mia", "2011-06-15")
+	ann, _ := s.declareAge("ann", adult)
 	for _, c := range []entity.Caller{kim, mia, ann} {
 		if do[*pb.AskFriendResponse](s, eve, "Friends.Ask", &pb.AskFriendRequest{UserId: c.User}); c != mia {
 			do[*pb.AcceptFriendResponse](s, c, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
 		}
 	}
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
-	s.try(mia, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
+	s.Try(mia, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
 	if got := s.friends(eve); len(got) != 1 || got[0].UserId != "ann" || len(s.friends(kim)) > 0 {
 		t.Errorf("eve has the friends %v, want only the adult", got)
 	}
 }
 
-// unreadable makes all queries to a person fail.
-func (s *server) unreadable(c entity.Caller) { s.Queried = hiccup{s.Rows(), c.Ref()} }
+// failQueriesTo makes all queries to a person fail.
+func (s *server) failQueriesTo(c entity.Caller) { s.Queried = failingReader{s.Rows(), c.Ref()} }
 
-func TestAMinorWhoCannotBeAskedIsNotTakenForAnAdult(t *testing.T) {
-	s := withAges(t)
-	eve, _ := s.born("eve", "2011-06-15")
-	kim, _ := s.born("kim", "2011-06-15")
+func TestAges_UnreachableMinorIsNotAssumedAdult(t *testing.T) {
+	s := newServerWithAges(t)
+	eve, _ := s.declareAge("eve", "2011-06-15")
+	kim, _ := s.declareAge("kim", "2011-06-15")
 	do[*pb.ClaimNameResponse](s, kim, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: "kimmy"})
 	do[*pb.AskFriendResponse](s, eve, "Friends.Ask", &pb.AskFriendRequest{UserId: "kim"})
 	do[*pb.AcceptFriendResponse](s, kim, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
-	s.unreadable(kim)
+	s.failQueriesTo(kim)
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
-	if _, refused := s.try(eve, "Profiles.Find", &pb.FindNameRequest{Username: "kimmy"}); refused == nil {
+	if _, refused := s.Try(eve, "Profiles.Find", &pb.FindNameRequest{Username: "kimmy"}); refused == nil {
 		t.Error("an adult finds kim")
 	}
 	s.Queried = nil
-	if s.signUp("ann"); len(s.friends(kim)) > 0 {
+	if s.SignUp("ann"); len(s.friends(kim)) > 0 {
 		t.Error("the adult is still a friend of kim")
 	}
 }
 
 func (s *server) follow(c entity.Caller, star string) bool {
-	s.t.Helper()
+	s.T.Helper()
 	return do[*pb.FollowResponse](s, c, "Pages.Follow", &pb.FollowRequest{UserId: star}).ConversationId != 0
 }
 
 func (s *server) followers(of entity.Caller) []string {
-	s.t.Helper()
+	s.T.Helper()
 	return do[*pb.ListFollowersResponse](s, of, "Pages.Followers", &pb.ListFollowersRequest{UserId: of.User}).UserIds
 }
 
-func TestStrangersStopFollowingSomebodyWhoTurnsOutToBeAMinor(t *testing.T) {
-	s := withAges(t)
-	kim, _ := s.born("kim", adult)
+func TestAges_CorrectionToMinorRemovesUnknownFollowers(t *testing.T) {
+	s := newServerWithAges(t)
+	kim, _ := s.declareAge("kim", adult)
 	for i := range 60 { // More than one page of requests, and of followers.
-		s.follow(s.signUp(fmt.Sprint("asker", i)), "kim")
+		s.follow(s.SignUp(fmt.Sprint("asker", i)), "kim")
 	}
 	do[*pb.SetPrivacyResponse](s, kim, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
 	for i := range 60 {
-		s.follow(s.signUp(fmt.Sprint("stranger", i)), "kim")
+		s.follow(s.SignUp(fmt.Sprint("stranger", i)), "kim")
 	}
 	s.follow(s.contacts(kim)[0], "kim")
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2012-06-15"})
@@ -289,11 +289,11 @@ func TestStrangersStopFollowingSomebodyWhoTurnsOutToBeAMinor(t *testing.T) {
 	}
 }
 
-func TestWhoHasPosedAsAMinorStopsFollowingMinors(t *testing.T) {
-	s := withAges(t)
-	eve, _ := s.born("eve", "2011-06-15")
-	kim, _ := s.born("kim", "2011-06-15")
-	ann, _ := s.born("ann", adult)
+func TestAges_FalseAgeEndsFollowingOfMinors(t *testing.T) {
+	s := newServerWithAges(t)
+	eve, _ := s.declareAge("eve", "2011-06-15")
+	kim, _ := s.declareAge("kim", "2011-06-15")
+	ann, _ := s.declareAge("ann", adult)
 	for _, c := range []entity.Caller{kim, ann} {
 		do[*pb.AskFriendResponse](s, eve, "Friends.Ask", &pb.AskFriendRequest{UserId: c.User})
 		do[*pb.AcceptFriendResponse](s, c, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "eve"})
@@ -307,13 +307,13 @@ func TestWhoHasPosedAsAMinorStopsFollowingMinors(t *testing.T) {
 	}
 }
 
-func TestATokenMakesAMinorKnownWhereNobodyIsAsked(t *testing.T) {
+func TestAges_TokenMarksMinorWithoutAgePrompt(t *testing.T) {
 	s, kim := newServer(t), caller(1, "kim")
 	for _, c := range []struct {
 		born uint32
 		want pb.AgeBand
 	}{{19900102, pb.AgeBand_AGE_UNKNOWN}, {20110615, pb.AgeBand_FROM_14_TO_15}, {0, pb.AgeBand_FROM_14_TO_15}, {19900102, pb.AgeBand_ADULT}} {
-		s.callInside(kim, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: c.born})
+		s.CallInternal(kim, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: c.born})
 		age := do[*pb.GetAgeResponse](s, kim, "Ages.Get", &pb.GetAgeRequest{})
 		offered := do[*pb.ListEncountersResponse](s, kim, "Encounters.List", &pb.ListEncountersRequest{}).Offered
 		if age.Asked || age.Band != c.want || offered == (c.want == pb.AgeBand_FROM_14_TO_15) {

@@ -10,18 +10,18 @@ import (
 	"kith/actors/pb"
 )
 
-// A tie is what one person begins with another. begin may be refused. It returns a function that
+// A relationship is what one person begins with another. begin may be refused. It returns a function that
 // reports whether the tie stands.
-type tie struct {
+type relationship struct {
 	name  string
 	begin func(s *server, from, to entity.Caller) (stands func() bool)
 }
 
-var ties = []tie{
+var relationships = []relationship{
 	{"unanswered chat", func(s *server, from, to entity.Caller) func() bool { return s.chatWith(from, to, false) }},
 	{"answered chat", func(s *server, from, to entity.Caller) func() bool { return s.chatWith(from, to, true) }},
 	{"friend request", func(s *server, from, to entity.Caller) func() bool {
-		s.try(from, "Friends.Ask", &pb.AskFriendRequest{UserId: to.User})
+		s.Try(from, "Friends.Ask", &pb.AskFriendRequest{UserId: to.User})
 		return func() bool {
 			return len(do[*pb.ListFriendRequestsResponse](s, to, "Friends.Requests", &pb.ListFriendRequestsRequest{}).Requests) > 0
 		}
@@ -31,8 +31,8 @@ var ties = []tie{
 		return func() bool { return len(s.friends(from))+len(s.friends(to)) > 0 }
 	}},
 	{"friendship by rule", func(s *server, from, to entity.Caller) func() bool {
-		s.try(to, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
-		s.try(from, "Friends.Ask", &pb.AskFriendRequest{UserId: to.User})
+		s.Try(to, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
+		s.Try(from, "Friends.Ask", &pb.AskFriendRequest{UserId: to.User})
 		return func() bool { return len(s.friends(from))+len(s.friends(to)) > 0 }
 	}},
 	{"follow", func(s *server, from, to entity.Caller) func() bool {
@@ -46,26 +46,28 @@ var ties = []tie{
 		}
 	}},
 	{"invitation", func(s *server, from, to entity.Caller) func() bool {
-		group := s.club(from, to.User)
-		if _, refused := s.try(to, "Groups.Leave", &pb.LeaveRequest{ConversationId: group}); refused == nil {
+		group := s.createClosedGroup(from, to.User)
+		if _, refused := s.Try(to, "Groups.Leave", &pb.LeaveRequest{ConversationId: group}); refused == nil {
 			s.invite(from, group, to.User) // Whoever has left is only invited.
 		}
 		return func() bool { return s.invitations(to) > 0 }
 	}},
-	{"group", func(s *server, from, to entity.Caller) func() bool { return s.isIn(to, s.club(from, to.User)) }},
+	{"group", func(s *server, from, to entity.Caller) func() bool {
+		return s.isIn(to, s.createClosedGroup(from, to.User))
+	}},
 	{"answered group", func(s *server, from, to entity.Caller) func() bool {
-		group := s.club(from, to.User)
-		s.try(to, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: say("answer")})
+		group := s.createClosedGroup(from, to.User)
+		s.Try(to, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: textContent("answer")})
 		return s.isIn(to, group)
 	}},
 	{"group without another tie", func(s *server, from, to entity.Caller) func() bool {
-		group := s.club(from, to.User)
-		s.try(from, "Friends.Remove", &pb.RemoveFriendRequest{UserId: to.User})
+		group := s.createClosedGroup(from, to.User)
+		s.Try(from, "Friends.Remove", &pb.RemoveFriendRequest{UserId: to.User})
 		return s.isIn(to, group)
 	}},
 	{"group as its owner", func(s *server, from, to entity.Caller) func() bool {
-		group := s.club(from, to.User)
-		s.try(from, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: group, UserId: to.User, Role: pb.Role_OWNER})
+		group := s.createClosedGroup(from, to.User)
+		s.Try(from, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: group, UserId: to.User, Role: pb.Role_OWNER})
 		return s.isIn(to, group)
 	}},
 	{"channel", func(s *server, from, to entity.Caller) func() bool {
@@ -77,43 +79,43 @@ var ties = []tie{
 
 func (s *server) isIn(c entity.Caller, group uint64) func() bool {
 	return func() bool {
-		_, refused := s.try(c, "Groups.Members", &pb.GroupMembersRequest{ConversationId: group})
+		_, refused := s.Try(c, "Groups.Members", &pb.GroupMembersRequest{ConversationId: group})
 		return refused == nil
 	}
 }
 
 func (s *server) befriendIfHeard(from, to entity.Caller) {
-	s.try(from, "Friends.Ask", &pb.AskFriendRequest{UserId: to.User})
-	s.try(to, "Friends.Accept", &pb.AcceptFriendRequest{UserId: from.User})
+	s.Try(from, "Friends.Ask", &pb.AskFriendRequest{UserId: to.User})
+	s.Try(to, "Friends.Accept", &pb.AcceptFriendRequest{UserId: from.User})
 }
 
 func (s *server) chatWith(from, to entity.Caller, answers bool) (stands func() bool) {
 	chat := do[*pb.OpenDirectResponse](s, from, "Directs.Open", &pb.OpenDirectRequest{UserId: to.User}).ConversationId
-	if s.send(from, chat, "before"); answers {
-		s.try(to, "Messages.Send", &pb.SendRequest{ConversationId: chat, Content: say("answer")})
+	if s.Send(from, chat, "before"); answers {
+		s.Try(to, "Messages.Send", &pb.SendRequest{ConversationId: chat, Content: textContent("answer")})
 	}
 	return func() bool {
-		s.send(from, chat, "afterwards")
-		_, refused := s.try(to, "Messages.History", &pb.HistoryRequest{ConversationId: chat})
+		s.Send(from, chat, "afterwards")
+		_, refused := s.Try(to, "Messages.History", &pb.HistoryRequest{ConversationId: chat})
 		return refused == nil && slices.Contains(s.texts(to, chat), "afterwards")
 	}
 }
 
-// A correction is one cell of the table. The subject has said one age and has another.
-type correction struct {
+// A ageCorrection is one cell of the table. The subject has said one age and has another.
+type ageCorrection struct {
 	said, is, other int
 	subjectBegins   bool
 	ground          string // "strangers"; "open": the receiver allows what they can; "friends": the beginner has asked for that first
-	tie             tie
+	relationship    relationship
 }
 
-func (c correction) posed() bool { return c.said < 18 && c.is >= 18 && c.other < 18 }
+func (c ageCorrection) isFalseAge() bool { return c.said < 18 && c.is >= 18 && c.other < 18 }
 
-// stands plays a case with two new people. The subject says an age, which is corrected if it is wrong.
-func (c correction) stands(s *server, name string, said int) bool {
+// survives plays a case with two new people. The subject says an age, which is corrected if it is wrong.
+func (c ageCorrection) survives(s *server, name string, said int) bool {
 	date := func(years int) string { return s.Now().AddDate(-years, -6, 0).Format("2006-01-02") }
-	subject, _ := s.born("subject"+name, date(said))
-	other, _ := s.born("other"+name, date(c.other))
+	subject, _ := s.declareAge("subject"+name, date(said))
+	other, _ := s.declareAge("other"+name, date(c.other))
 	from, to := other, subject
 	if c.subjectBegins {
 		from, to = subject, other
@@ -121,12 +123,12 @@ func (c correction) stands(s *server, name string, said int) bool {
 	switch c.ground {
 	case "open":
 		for _, act := range []pb.Act{pb.Act_SEND_MESSAGE, pb.Act_FOLLOW, pb.Act_INVITE} {
-			s.try(to, "Privacy.Set", &pb.SetPrivacyRequest{Act: act, Audience: pb.Audience_EVERYBODY})
+			s.Try(to, "Privacy.Set", &pb.SetPrivacyRequest{Act: act, Audience: pb.Audience_EVERYBODY})
 		}
 	case "friends":
 		s.befriendIfHeard(from, to)
 	}
-	stands := c.tie.begin(s, from, to)
+	stands := c.relationship.begin(s, from, to)
 	if said != c.is {
 		do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: subject.User, BirthDate: date(c.is)})
 	}
@@ -134,29 +136,29 @@ func (c correction) stands(s *server, name string, said int) bool {
 }
 
 // mayStay lists what outlasts a correction, although the right age would have prevented it.
-func (c correction) mayStay() bool {
-	chosen := c.ground == "friends" || c.tie.name == "accepted friendship" // Then the friend may do what friends may.
-	return c.tie.name == "answered chat" || c.tie.name == "answered group" || chosen && !c.posed()
+func (c ageCorrection) mayStay() bool {
+	chosen := c.ground == "friends" || c.relationship.name == "accepted friendship" // Then the friend may do what friends may.
+	return c.relationship.name == "answered chat" || c.relationship.name == "answered group" || chosen && !c.isFalseAge()
 }
 
 // mayEnd lists what a correction ends, although the right age would have allowed it.
-func (c correction) mayEnd() bool {
-	ofMinor := c.other < 18 && !c.subjectBegins && c.is < c.said                       // Nobody is asked for their age: the minor can ask again.
-	formerFriend := c.ground == "friends" && c.tie.name == "group without another tie" // They are judged as the stranger they are now.
-	return c.posed() || ofMinor && (c.tie.name == "friend request" || c.tie.name == "friendship by rule" || formerFriend)
+func (c ageCorrection) mayEnd() bool {
+	ofMinor := c.other < 18 && !c.subjectBegins && c.is < c.said                                // Nobody is asked for their age: the minor can ask again.
+	formerFriend := c.ground == "friends" && c.relationship.name == "group without another tie" // They are judged as the stranger they are now.
+	return c.isFalseAge() || ofMinor && (c.relationship.name == "friend request" || c.relationship.name == "friendship by rule" || formerFriend)
 }
 
-func TestACorrectedAgeLeavesWhatTheRightOneWouldHaveAllowed(t *testing.T) {
+func TestAges_CorrectionKeepsOnlyAllowedTies(t *testing.T) {
 	for _, ages := range [][2]int{{45, 17}, {45, 13}, {17, 13}, {15, 13}, {13, 17}, {15, 45}, {17, 45}} {
-		for _, tie := range ties {
-			s := withAges(t)
+		for _, tie := range relationships {
+			s := newServerWithAges(t)
 			for i := range 12 {
-				c := correction{ages[0], ages[1], []int{14, 45}[i%2], i/2%2 == 0, []string{"strangers", "open", "friends"}[i/4], tie}
-				right, corrected := c.stands(s, fmt.Sprint("right", i), c.is), c.stands(s, fmt.Sprint("wrong", i), c.said)
+				c := ageCorrection{ages[0], ages[1], []int{14, 45}[i%2], i/2%2 == 0, []string{"strangers", "open", "friends"}[i/4], tie}
+				right, corrected := c.survives(s, fmt.Sprint("right", i), c.is), c.survives(s, fmt.Sprint("wrong", i), c.said)
 				uncorrected := c
 				uncorrected.is = c.said
 				if corrected && !right && !c.mayStay() ||
-					!corrected && right && !c.mayEnd() && uncorrected.stands(s, fmt.Sprint("left", i), c.said) { // What never began is not made up for.
+					!corrected && right && !c.mayEnd() && uncorrected.survives(s, fmt.Sprint("left", i), c.said) { // What never began is not made up for.
 					t.Errorf("%d is corrected to %d, the other is %d, %s, the subject begins = %v: %s stands = %v, want %v",
 						c.said, c.is, c.other, c.ground, c.subjectBegins, tie.name, corrected, right)
 				}
@@ -165,11 +167,11 @@ func TestACorrectedAgeLeavesWhatTheRightOneWouldHaveAllowed(t *testing.T) {
 	}
 }
 
-func TestMinorsStopFollowingWhoHasPosedAsOne(t *testing.T) {
-	s := withAges(t)
-	eve, _ := s.born("eve", "2011-06-15")
-	kim, _ := s.born("kim", "2011-06-15")
-	ann, _ := s.born("ann", adult)
+func TestAges_FalseAgeRemovesMinorFollowers(t *testing.T) {
+	s := newServerWithAges(t)
+	eve, _ := s.declareAge("eve", "2011-06-15")
+	kim, _ := s.declareAge("kim", "2011-06-15")
+	ann, _ := s.declareAge("ann", adult)
 	for _, c := range []entity.Caller{kim, ann} {
 		s.befriendIfHeard(eve, c)
 		s.follow(c, "eve")
@@ -181,51 +183,51 @@ func TestMinorsStopFollowingWhoHasPosedAsOne(t *testing.T) {
 	}
 }
 
-func TestMinorsLeaveOnlyWhereWhoHasPosedAddedThemAndTheyAreSilent(t *testing.T) {
-	s := withAges(t)
-	eve, _ := s.born("eve", "2011-06-15")
-	kim, _ := s.born("kim", "2011-06-15")
-	lee, _ := s.born("lee", "2011-06-15")
+func TestAges_FalseAgeRemovesOnlyAddedSilentMinors(t *testing.T) {
+	s := newServerWithAges(t)
+	eve, _ := s.declareAge("eve", "2011-06-15")
+	kim, _ := s.declareAge("kim", "2011-06-15")
+	lee, _ := s.declareAge("lee", "2011-06-15")
 	s.befriendIfHeard(eve, kim)
 	s.befriendIfHeard(lee, kim)
 	s.befriendIfHeard(lee, eve)
-	silent, answered, ofLee := s.club(eve, "kim"), s.club(eve, "kim"), s.club(lee, "kim", "eve")
-	s.send(kim, answered, "hello")
+	silent, answered, ofLee := s.createClosedGroup(eve, "kim"), s.createClosedGroup(eve, "kim"), s.createClosedGroup(lee, "kim", "eve")
+	s.Send(kim, answered, "hello")
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: adult})
 	if got := []bool{s.isIn(kim, silent)(), s.isIn(kim, answered)(), s.isIn(kim, ofLee)()}; !slices.Equal(got, []bool{false, true, true}) {
 		t.Errorf("kim is in the silent group, the answered one and that of lee: %v, want only the last two", got)
 	}
 }
 
-func TestWhoComesOfAgeHasNotPosed(t *testing.T) {
-	s := withAges(t)
+func TestAges_ComingOfAgeIsNoFalseAge(t *testing.T) {
+	s := newServerWithAges(t)
 	date := s.Now().AddDate(-18, 0, 1)
-	eve, _ := s.born("eve", date.Format("2006-01-02"))
-	kim, _ := s.born("kim", "2011-06-15")
+	eve, _ := s.declareAge("eve", date.Format("2006-01-02"))
+	kim, _ := s.declareAge("kim", "2011-06-15")
 	s.befriendIfHeard(eve, kim)
-	s.after(date.AddDate(18, 0, 1).Sub(s.Now()))
+	s.WaitAndSettle(date.AddDate(18, 0, 1).Sub(s.Now()))
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: date.Format("2006-01-02")})
 	if len(s.friends(kim)) != 1 {
 		t.Error("the friendship has ended")
 	}
 }
 
-func TestWhoHasPosedAsAlmostOfAgeLosesMinorsAlsoAfterTheFalseBirthday(t *testing.T) {
+func TestAges_FalseAgeCountsAfterFalseBirthday(t *testing.T) {
 	for _, days := range []int{0, 40} {
 		for _, by := range []string{"operator", "token"} {
 			for _, honest := range []bool{false, true} {
-				s := withAges(t)
+				s := newServerWithAges(t)
 				said := s.Now().AddDate(-18, 0, 5)
-				eve, _ := s.born("eve", said.Format(time.DateOnly))
-				kim, _ := s.born("kim", "2011-06-15")
+				eve, _ := s.declareAge("eve", said.Format(time.DateOnly))
+				kim, _ := s.declareAge("kim", "2011-06-15")
 				s.befriendIfHeard(eve, kim)
-				s.after(time.Duration(days) * 24 * time.Hour)
+				s.WaitAndSettle(time.Duration(days) * 24 * time.Hour)
 				is := said
 				if !honest {
 					is = said.AddDate(-27, 0, 0)
 				}
 				if by == "token" {
-					s.callInside(eve, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: uint32(is.Year()*10000 + int(is.Month())*100 + is.Day())})
+					s.CallInternal(eve, "Devices.Connect", &pb.ConnectDeviceRequest{BirthDate: uint32(is.Year()*10000 + int(is.Month())*100 + is.Day())})
 				} else {
 					do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: is.Format(time.DateOnly)})
 				}
@@ -237,12 +239,12 @@ func TestWhoHasPosedAsAlmostOfAgeLosesMinorsAlsoAfterTheFalseBirthday(t *testing
 	}
 }
 
-func TestWhoHasPosedLosesTheInvitationsOfFormerFriends(t *testing.T) {
-	s := withAges(t)
-	eve, _ := s.born("eve", "2011-06-15")
-	kim, _ := s.born("kim", "2011-06-15")
+func TestAges_FalseAgeEndsInvitationsOfFormerFriends(t *testing.T) {
+	s := newServerWithAges(t)
+	eve, _ := s.declareAge("eve", "2011-06-15")
+	kim, _ := s.declareAge("kim", "2011-06-15")
 	s.befriendIfHeard(eve, kim)
-	group := s.club(eve, "kim")
+	group := s.createClosedGroup(eve, "kim")
 	do[*pb.LeaveResponse](s, kim, "Groups.Leave", &pb.LeaveRequest{ConversationId: group})
 	s.invite(eve, group, "kim")
 	do[*pb.RemoveFriendResponse](s, eve, "Friends.Remove", &pb.RemoveFriendRequest{UserId: "kim"})
@@ -253,13 +255,13 @@ func TestWhoHasPosedLosesTheInvitationsOfFormerFriends(t *testing.T) {
 	}
 }
 
-func TestAnInvitationThatAMinorDoesNotHaveLetsThemNotIn(t *testing.T) {
+func TestAges_UndeliveredInvitationAdmitsNoMinor(t *testing.T) {
 	for _, when := range []string{"never", "before the invitation", "after the invitation"} {
-		s := withAges(t)
-		eve, _ := s.born("eve", "2011-06-15")
-		kim, _ := s.born("kim", "2011-06-15")
+		s := newServerWithAges(t)
+		eve, _ := s.declareAge("eve", "2011-06-15")
+		kim, _ := s.declareAge("kim", "2011-06-15")
 		s.befriendIfHeard(eve, kim)
-		group := s.club(eve, "kim")
+		group := s.createClosedGroup(eve, "kim")
 		do[*pb.LeaveResponse](s, kim, "Groups.Leave", &pb.LeaveRequest{ConversationId: group})
 		correct := func(now string) {
 			if now == when {
@@ -269,8 +271,8 @@ func TestAnInvitationThatAMinorDoesNotHaveLetsThemNotIn(t *testing.T) {
 		correct("before the invitation")
 		s.invite(eve, group, "kim")
 		correct("after the invitation")
-		_, unseen := s.try(kim, "Groups.Get", &pb.GetGroupRequest{ConversationId: group})
-		_, refused := s.try(kim, "Groups.Join", &pb.JoinRequest{ConversationId: group})
+		_, unseen := s.Try(kim, "Groups.Get", &pb.GetGroupRequest{ConversationId: group})
+		_, refused := s.Try(kim, "Groups.Join", &pb.JoinRequest{ConversationId: group})
 		if want := when == "never"; (unseen == nil) != want || (refused == nil) != want {
 			t.Errorf("corrected %s: Get says %v and Join %v, want success = %v", when, unseen, refused, want)
 		}

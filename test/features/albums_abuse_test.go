@@ -10,14 +10,14 @@ import (
 	"kith/actors/policy"
 )
 
-// reports reports an item, and returns the open cases.
-func (g *gallery) reports(who entity.Caller, id uint64) []*pb.ReportCaseItem {
+// reportItem reports an item, and returns the open cases.
+func (g *albumFixture) reportItem(who entity.Caller, id uint64) []*pb.ReportCaseItem {
 	do[*pb.SendReportResponse](g.server, who, "Reports.Send", &pb.SendReportRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: id, Reason: 1})
 	return do[*pb.ListReportsResponse](g.server, g.people[0], "Reports.List", &pb.ListReportsRequest{ConversationId: g.tribe}).Cases
 }
 
-// forFriends makes another album, which is for the friends of its maker.
-func (g *gallery) forFriends(friends ...entity.Caller) {
+// createFriendsAlbum makes another album, which is for the friends of its maker.
+func (g *albumFixture) createFriendsAlbum(friends ...entity.Caller) {
 	for _, friend := range friends {
 		g.makeFriends(g.people[1], friend)
 	}
@@ -26,13 +26,13 @@ func (g *gallery) forFriends(friends ...entity.Caller) {
 	}).Seq
 }
 
-func (g *gallery) makeFriends(a, b entity.Caller) {
+func (g *albumFixture) makeFriends(a, b entity.Caller) {
 	do[*pb.AskFriendResponse](g.server, b, "Friends.Ask", &pb.AskFriendRequest{UserId: a.User})
 	do[*pb.AskFriendResponse](g.server, a, "Friends.Ask", &pb.AskFriendRequest{UserId: b.User})
 }
 
 // makeMinor makes all people adults but one.
-func (g *gallery) makeMinor(minor entity.Caller) {
+func (g *albumFixture) makeMinor(minor entity.Caller) {
 	pol, _ := policy.Profile("baba")
 	g.Policy(pol)
 	for _, p := range g.people {
@@ -41,149 +41,149 @@ func (g *gallery) makeMinor(minor entity.Caller) {
 	do[*pb.CorrectAgeResponse](g.server, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: minor.User, BirthDate: "2011-06-15"})
 }
 
-// fetchesOfTribe reports whether somebody can fetch a cover, or the file of a case.
-func (g *gallery) fetchesOfTribe(who entity.Caller, ref string) bool {
-	return (&gallery{discussion: g.discussion}).fetches(who, ref)
+// canFetchTribeFile reports whether somebody can fetch a cover, or the file of a case.
+func (g *albumFixture) canFetchTribeFile(who entity.Caller, ref string) bool {
+	return (&albumFixture{tribeFixture: g.tribeFixture}).canFetch(who, ref)
 }
 
-func TestAReportOfAnItemIsAboutItsUploaderAndKeepsThePicture(t *testing.T) {
-	g := newGallery(t, 4)
+func TestAlbums_ReportNamesUploaderAndKeepsImage(t *testing.T) {
+	g := newAlbumFixture(t, 4)
 	uploader, reporter := g.people[2], g.people[3]
-	g.forFriends(uploader, reporter) // No moderator sees it.
+	g.createFriendsAlbum(uploader, reporter) // No moderator sees it.
 	g.add(g.people[1], 1)
 	ref := g.add(uploader, 2)
-	all := g.reports(reporter, 2)
-	if len(all) != 1 || all[0].About.Accused != uploader.User || all[0].Content.GetImage().GetCaption() != "canary" || !g.fetchesOfTribe(g.people[0], ref) {
+	all := g.reportItem(reporter, 2)
+	if len(all) != 1 || all[0].About.Accused != uploader.User || all[0].Content.GetImage().GetCaption() != "canary" || !g.canFetchTribeFile(g.people[0], ref) {
 		t.Fatalf("the cases are %v, want one about the uploader, whose picture the moderator can fetch", all)
 	}
-	g.after(time.Second)
+	g.WaitAndSettle(time.Second)
 	do[*pb.CaptionAlbumItemResponse](g.server, uploader, "Albums.Caption", &pb.CaptionAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 2, Caption: "worse"})
-	g.reports(reporter, 2)
-	if all = g.reports(reporter, 3); len(all) != 3 {
+	g.reportItem(reporter, 2)
+	if all = g.reportItem(reporter, 3); len(all) != 3 {
 		t.Fatalf("another caption and another item make the cases %v, want 3", all)
 	}
 	do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: all[0].Id, Remove: true, Reason: "no"})
-	if g.after(time.Minute); g.seen(reporter) != 2 {
-		t.Errorf("the album has %d items, want all but the one that was removed", g.seen(reporter))
+	if g.WaitAndSettle(time.Minute); g.countVisible(reporter) != 2 {
+		t.Errorf("the album has %d items, want all but the one that was removed", g.countVisible(reporter))
 	}
 	do[*pb.RemoveAlbumItemResponse](g.server, uploader, "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 3})
-	if g.after(time.Minute); !g.fetchesOfTribe(g.people[0], ref) {
+	if g.WaitAndSettle(time.Minute); !g.canFetchTribeFile(g.people[0], ref) {
 		t.Error("the uploader has taken the picture out of its case")
 	}
 	for _, c := range all[1:] { // Their items are gone.
 		do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: c.Id, Remove: true, Reason: "no"})
 	}
-	g.after(time.Minute)
-	if files := do[*pb.ListFilesResponse](g.server, uploader, "Files.List", &pb.ListFilesRequest{}).Files; len(files) > 0 || g.seen(reporter) != 1 {
-		t.Errorf("in the end the uploader has the files %v, and the album %d items; want none and 1", files, g.seen(reporter))
+	g.WaitAndSettle(time.Minute)
+	if files := do[*pb.ListFilesResponse](g.server, uploader, "Files.List", &pb.ListFilesRequest{}).Files; len(files) > 0 || g.countVisible(reporter) != 1 {
+		t.Errorf("in the end the uploader has the files %v, and the album %d items; want none and 1", files, g.countVisible(reporter))
 	}
 }
 
-func TestNobodyReportsAnItemThatTheyDoNotSee(t *testing.T) {
-	g := newGallery(t, 4)
+func TestAlbums_CannotReportInvisibleItem(t *testing.T) {
+	g := newAlbumFixture(t, 4)
 	g.add(g.people[2], 1)
 	do[*pb.BlockResponse](g.server, g.people[2], "Privacy.Block", &pb.BlockRequest{UserId: g.people[3].User})
 	for id := range uint64(2) {
-		if _, err := g.try(g.people[3], "Reports.Send", &pb.SendReportRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: id + 1, Reason: 1}); err == nil || err.Code != entity.NotFound {
+		if _, err := g.Try(g.people[3], "Reports.Send", &pb.SendReportRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: id + 1, Reason: 1}); err == nil || err.Code != entity.NotFound {
 			t.Errorf("item %d: %v, want not_found", id+1, err)
 		}
 	}
 }
 
-func TestABlockKeepsNoItemFromTheMakerOfItsAlbum(t *testing.T) {
-	g := newGallery(t, 3)
+func TestAlbums_BlockHidesNoItemFromCreator(t *testing.T) {
+	g := newAlbumFixture(t, 3)
 	maker, troll := g.people[1], g.people[2]
 	g.add(troll, 1)
 	do[*pb.BlockResponse](g.server, troll, "Privacy.Block", &pb.BlockRequest{UserId: maker.User})
-	if _, err := g.try(maker, "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 1}); err != nil {
+	if _, err := g.Try(maker, "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 1}); err != nil {
 		t.Errorf("the maker cannot remove what everybody sees under their name: %v", err)
 	}
 }
 
-func TestAnAlbumForFewerLeadsNoStrangerToAMinor(t *testing.T) {
-	g := newGallery(t, 5)
+func TestAlbums_RestrictedAlbumLeadsNoStrangerToMinor(t *testing.T) {
+	g := newAlbumFixture(t, 5)
 	maker, minor, stranger, friend := g.people[1], g.people[2], g.people[3], g.people[4]
-	g.forFriends(minor, stranger, friend)
+	g.createFriendsAlbum(minor, stranger, friend)
 	g.makeFriends(friend, minor)
 	g.add(maker, 1)
 	g.add(friend, 1)
 	ref := g.add(stranger, 1)
 	g.makeMinor(minor)
-	if g.seen(minor) != 2 || g.fetches(minor, ref) || g.seen(friend) != 3 {
-		t.Errorf("the minor sees %d items, and an adult %d; want those of their 2 friends, and 3", g.seen(minor), g.seen(friend))
+	if g.countVisible(minor) != 2 || g.canFetch(minor, ref) || g.countVisible(friend) != 3 {
+		t.Errorf("the minor sees %d items, and an adult %d; want those of their 2 friends, and 3", g.countVisible(minor), g.countVisible(friend))
 	}
 }
 
-func TestTrollsCannotEmptyAnAlbumThatTheyHavePadded(t *testing.T) {
-	g := newGallery(t, 6)
+func TestAlbums_TrollsCannotEmptyPaddedAlbum(t *testing.T) {
+	g := newAlbumFixture(t, 6)
 	g.add(g.people[1], 40)
 	for _, troll := range g.people[2:] {
 		g.add(troll, 100)
 	}
 	for i := range 8 {
-		troll := g.signUp(fmt.Sprint("troll", i))
+		troll := g.SignUp(fmt.Sprint("troll", i))
 		for id := 5*i + 1; id <= 5*i+5; id++ {
-			if err := g.plead(troll, id); err != nil {
+			if err := g.requestRemoval(troll, id); err != nil {
 				t.Fatal(err)
 			}
 		}
-		g.after(4 * 24 * time.Hour) // Some are gone, and some are hidden.
+		g.WaitAndSettle(4 * 24 * time.Hour) // Some are gone, and some are hidden.
 	}
-	g.after(8 * 24 * time.Hour)
-	if n := g.seen(g.people[1]) - 400; n != 30 {
+	g.WaitAndSettle(8 * 24 * time.Hour)
+	if n := g.countVisible(g.people[1]) - 400; n != 30 {
 		t.Errorf("%d of the maker's 40 items are left, want 30", n)
 	}
 }
 
-func TestAllPleasOfAnAlbumEndWithinTheSmallestLimits(t *testing.T) {
-	g := newGallery(t, 3)
+func TestAlbums_RemovalRequestsEndWithinMinimumLimits(t *testing.T) {
+	g := newAlbumFixture(t, 3)
 	g.add(g.people[2], 100)
 	g.add(g.people[1], 400)
 	for i := range 10 {
-		troll := g.signUp(fmt.Sprint("troll", i))
+		troll := g.SignUp(fmt.Sprint("troll", i))
 		for id := 5*i + 1; id <= 5*i+5; id++ {
-			g.plead(troll, id)
+			g.requestRemoval(troll, id)
 		}
 		for id := 76; id <= 100; id++ {
-			g.plead(troll, id-25*(i%2))
+			g.requestRemoval(troll, id-25*(i%2))
 		}
 	}
-	g.limits(map[string]any{"query_asks": 200, "step_reads": 2000, "step_writes": 1000})
+	g.SetLimits(map[string]any{"query_asks": 200, "step_reads": 2000, "step_writes": 1000})
 	do[*pb.RemoveResponse](g.server, g.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: g.tribe, UserId: g.people[2].User, DeleteMessages: true})
-	if g.after(time.Minute); g.seen(g.people[0]) != 400 {
-		t.Errorf("the ban has left %d items, want the 400 of the maker", g.seen(g.people[0]))
+	if g.WaitAndSettle(time.Minute); g.countVisible(g.people[0]) != 400 {
+		t.Errorf("the ban has left %d items, want the 400 of the maker", g.countVisible(g.people[0]))
 	}
 }
 
-func TestItemsGoWithTheMakerOfTheirAlbum(t *testing.T) {
-	g := newGallery(t, 3)
+func TestAlbums_ItemsAreErasedWithCreator(t *testing.T) {
+	g := newAlbumFixture(t, 3)
 	g.add(g.people[2], 3)
-	g.deleteAccount(g.people[1])
-	g.after(time.Minute)
-	g.after(time.Minute)
-	_, err := g.try(g.people[0], "Albums.Get", &pb.GetAlbumRequest{ConversationId: g.tribe, Seq: g.seq})
-	if files := do[*pb.ListFilesResponse](g.server, g.people[2], "Files.List", &pb.ListFilesRequest{}).Files; err == nil || g.rowsWith("canary") > 0 || len(files) > 0 {
-		t.Errorf("the album is %v, %d rows have a caption, and the files are %v; want none", err, g.rowsWith("canary"), files)
+	g.DeleteAccount(g.people[1])
+	g.WaitAndSettle(time.Minute)
+	g.WaitAndSettle(time.Minute)
+	_, err := g.Try(g.people[0], "Albums.Get", &pb.GetAlbumRequest{ConversationId: g.tribe, Seq: g.seq})
+	if files := do[*pb.ListFilesResponse](g.server, g.people[2], "Files.List", &pb.ListFilesRequest{}).Files; err == nil || g.CountRowsWith("canary") > 0 || len(files) > 0 {
+		t.Errorf("the album is %v, %d rows have a caption, and the files are %v; want none", err, g.CountRowsWith("canary"), files)
 	}
 }
 
-func TestNoCaptionGoesAroundTheCheckOfTheTenant(t *testing.T) {
-	g := newGallery(t, 3)
+func TestAlbums_CaptionsPassTenantCheck(t *testing.T) {
+	g := newAlbumFixture(t, 3)
 	g.add(g.people[2], 1)
-	g.limits(map[string]any{"checked": true, "check_required": true, "max_text_utf16": 5}) // Nobody answers, so nothing may pass.
+	g.SetLimits(map[string]any{"checked": true, "check_required": true, "max_text_utf16": 5}) // Nobody answers, so nothing may pass.
 	for _, text := range []string{"short", "longer than a text may be"} {
-		if _, err := g.try(g.people[2], "Albums.Caption", &pb.CaptionAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 1, Caption: text}); err == nil {
+		if _, err := g.Try(g.people[2], "Albums.Caption", &pb.CaptionAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: 1, Caption: text}); err == nil {
 			t.Errorf("%q has passed", text)
 		}
 	}
 }
 
-func TestTheWebHasNoCoverOfAMinor(t *testing.T) {
-	g, nobody := newGallery(t, 2), entity.Caller{Tenant: 1, Number: 77}
+func TestAlbums_PublicPageOmitsCoverOfMinor(t *testing.T) {
+	g, nobody := newAlbumFixture(t, 2), entity.Caller{Tenant: 1, Number: 77}
 	ref := g.add(g.people[0], 0)
 	do[*pb.ChangeTribeResponse](g.server, g.people[0], "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: g.tribe, Cover: &ref})
 	shown := func(who entity.Caller) [2]bool {
-		return [2]bool{do[*pb.GetTribeResponse](g.server, who, "Tribes.Get", &pb.GetTribeRequest{ConversationId: g.tribe}).Cover != nil, g.fetchesOfTribe(who, ref)}
+		return [2]bool{do[*pb.GetTribeResponse](g.server, who, "Tribes.Get", &pb.GetTribeRequest{ConversationId: g.tribe}).Cover != nil, g.canFetchTribeFile(who, ref)}
 	}
 	adults := shown(nobody)
 	g.makeMinor(g.people[0])
@@ -192,86 +192,86 @@ func TestTheWebHasNoCoverOfAMinor(t *testing.T) {
 	}
 }
 
-func TestTheWebHasNothingOfSomebodyWhoIsSuspended(t *testing.T) {
-	g, nobody := newGallery(t, 3), entity.Caller{Tenant: 1, Number: 77}
+func TestAlbums_PublicPageOmitsSuspendedUser(t *testing.T) {
+	g, nobody := newAlbumFixture(t, 3), entity.Caller{Tenant: 1, Number: 77}
 	ref := g.add(g.people[2], 1)
 	for _, spammer := range []entity.Caller{g.people[0], g.people[2]} {
 		do[*pb.SuspendUserResponse](g.server, entity.KeyCaller(1, "shop", ""), "Users.Suspend", &pb.SuspendUserRequest{UserId: spammer.User, Reason: "spam"})
 	}
 	posts := do[*pb.ListPostsResponse](g.server, nobody, "Posts.List", &pb.ListPostsRequest{ConversationId: g.tribe}).Posts
-	if len(posts) != 1 || posts[0].Seq != g.seq || g.seen(nobody) != 0 || g.fetches(nobody, ref) {
-		t.Errorf("the web has the posts %v and %d items, want only the empty album of somebody else", posts, g.seen(nobody))
+	if len(posts) != 1 || posts[0].Seq != g.seq || g.countVisible(nobody) != 0 || g.canFetch(nobody, ref) {
+		t.Errorf("the web has the posts %v and %d items, want only the empty album of somebody else", posts, g.countVisible(nobody))
 	}
 }
 
-func TestWhatWasRemovedFromAnAlbumStaysOut(t *testing.T) {
-	g := newGallery(t, 4)
+func TestAlbums_RemovedItemCannotReturn(t *testing.T) {
+	g := newAlbumFixture(t, 4)
 	maker, uploader := g.people[1], g.people[2]
 	again := func(ref string) bool {
-		_, err := g.try(uploader, "Albums.Add", g.adding(ref, 1))
+		_, err := g.Try(uploader, "Albums.Add", g.addRequest(ref, 1))
 		return err == nil
 	}
 	remove := func(who entity.Caller, id uint64) {
 		do[*pb.RemoveAlbumItemResponse](g.server, who, "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: id})
 	}
-	own, unwanted, pleaded, reported := g.add(uploader, 1), g.add(uploader, 1), g.add(uploader, 1), g.add(uploader, 1)
+	own, unwanted, requested, reported := g.add(uploader, 1), g.add(uploader, 1), g.add(uploader, 1), g.add(uploader, 1)
 	remove(uploader, 1)
 	remove(maker, 2)
-	g.plead(g.people[3], 3)
+	g.requestRemoval(g.people[3], 3)
 	remove(uploader, 3)
-	do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: g.reports(g.people[3], 4)[0].Id, Remove: true, Reason: "no"})
+	do[*pb.DecideReportResponse](g.server, g.people[0], "Reports.Decide", &pb.DecideReportRequest{ConversationId: g.tribe, CaseId: g.reportItem(g.people[3], 4)[0].Id, Remove: true, Reason: "no"})
 	uploadAgain := func(like string) string {
 		ref := do[*pb.BeginFileResponse](g.server, uploader, "Files.Begin", &pb.BeginFileRequest{Bytes: 9}).Ref
-		g.callInside(uploader, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(like), Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Bytes: 9}})
+		g.CallInternal(uploader, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(like), Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Bytes: 9}})
 		return ref
 	}
-	for ref, want := range map[string]bool{own: true, unwanted: false, pleaded: false, reported: false} {
+	for ref, want := range map[string]bool{own: true, unwanted: false, requested: false, reported: false} {
 		if got := again(uploadAgain(ref)); got != want {
 			t.Errorf("%s can be added again: %v, want %v", ref, got, want)
 		}
 	}
 }
 
-func TestAFewCannotUseUpASharedAlbum(t *testing.T) {
-	g := newGallery(t, 4)
+func TestAlbums_FewUsersCannotFillSharedAlbum(t *testing.T) {
+	g := newAlbumFixture(t, 4)
 	ref := g.add(g.people[2], 100)
-	if _, err := g.try(g.people[2], "Albums.Add", g.adding(ref, 1)); err == nil || err.Code != entity.TooLarge {
+	if _, err := g.Try(g.people[2], "Albums.Add", g.addRequest(ref, 1)); err == nil || err.Code != entity.TooLarge {
 		t.Errorf("item 101 of a member: %v, want too_large", err)
 	}
 	for i := range 10 {
-		troll := g.signUp(fmt.Sprint("troll", i))
+		troll := g.SignUp(fmt.Sprint("troll", i))
 		for id := 1; id <= 30; id++ {
-			g.plead(troll, id+60*(i%2))
+			g.requestRemoval(troll, id+60*(i%2))
 		}
-		g.after(time.Second)
+		g.WaitAndSettle(time.Second)
 	}
-	for i := 0; g.rowsOfTable("RemovalPlea") < 300; i++ { // They cannot plead about what is hidden.
-		troll := g.signUp(fmt.Sprint("another", i))
+	for i := 0; g.CountRows("RemovalPlea") < 300; i++ { // They cannot plead about what is hidden.
+		troll := g.SignUp(fmt.Sprint("another", i))
 		for id := 31; id <= 60; id++ {
-			g.plead(troll, id)
+			g.requestRemoval(troll, id)
 		}
 	}
-	if err := g.plead(g.people[3], 100); err != nil || g.rowsOfTable("RemovalPlea") != 300 {
-		t.Errorf("a first plea is answered with %v, and there are %d; want it among 300", err, g.rowsOfTable("RemovalPlea"))
+	if err := g.requestRemoval(g.people[3], 100); err != nil || g.CountRows("RemovalPlea") != 300 {
+		t.Errorf("a first plea is answered with %v, and there are %d; want it among 300", err, g.CountRows("RemovalPlea"))
 	}
 }
 
-func TestAModeratorWhoIsBlockedAddsNothingToAnAlbum(t *testing.T) {
-	g := newGallery(t, 2)
+func TestAlbums_BlockedModeratorCannotAdd(t *testing.T) {
+	g := newAlbumFixture(t, 2)
 	ref := g.add(g.people[0], 1)
-	g.block(g.people[1], g.people[0])
-	if _, refused := g.try(g.people[0], "Albums.Add", g.adding(ref, 1)); refused == nil {
+	g.Block(g.people[1], g.people[0])
+	if _, refused := g.Try(g.people[0], "Albums.Add", g.addRequest(ref, 1)); refused == nil {
 		t.Error("their pictures and captions reach the maker past the block")
 	}
 }
 
-func TestAPleaOfABlockedVisitorGivesAModeratorNoNotice(t *testing.T) {
-	g := newGallery(t, 2)
-	owner, maker, ex := g.people[0], g.people[1], g.signUp("ex")
+func TestAlbums_BlockedVisitorsRemovalRequestGivesNoNotice(t *testing.T) {
+	g := newAlbumFixture(t, 2)
+	owner, maker, ex := g.people[0], g.people[1], g.SignUp("ex")
 	g.seq = do[*pb.CreateAlbumResponse](g.server, maker, "Albums.Create", &pb.CreateAlbumRequest{ConversationId: g.tribe, Title: "Caves", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}).Seq
 	g.add(maker, 1)
-	g.block(owner, ex)
-	if err := g.plead(ex, 1); err != nil || len(g.notices(owner)) != 0 || len(g.notices(maker)) != 1 {
+	g.Block(owner, ex)
+	if err := g.requestRemoval(ex, 1); err != nil || len(g.notices(owner)) != 0 || len(g.notices(maker)) != 1 {
 		t.Errorf("%v, and the notices %v and %v; want one for whoever has added the picture", err, g.notices(owner), g.notices(maker))
 	}
 }

@@ -12,14 +12,14 @@ import (
 	"kith/actors/policy"
 )
 
-// A gallery is a public, shared album that the second person of a discussion has made.
-type gallery struct {
-	*discussion
+// A albumFixture is a public, shared album that the second person of a discussion has made.
+type albumFixture struct {
+	*tribeFixture
 	seq uint64
 }
 
-func newGallery(t *testing.T, members int) *gallery {
-	g := &gallery{discussion: newDiscussion(t, members)}
+func newAlbumFixture(t *testing.T, members int) *albumFixture {
+	g := &albumFixture{tribeFixture: newTribeFixture(t, members)}
 	g.seq = do[*pb.CreateAlbumResponse](g.server, g.people[1], "Albums.Create", &pb.CreateAlbumRequest{
 		ConversationId: g.tribe, Title: "Caves", Shared: true, Readers: &pb.Readers{Kind: pb.Readers_PUBLIC},
 	}).Seq
@@ -27,22 +27,22 @@ func newGallery(t *testing.T, members int) *gallery {
 }
 
 // add uploads a picture, and adds it so many times.
-func (g *gallery) add(who entity.Caller, times int) (ref string) {
+func (g *albumFixture) add(who entity.Caller, times int) (ref string) {
 	ref = do[*pb.BeginFileResponse](g.server, who, "Files.Begin", &pb.BeginFileRequest{Bytes: 9}).Ref
-	g.callInside(who, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(ref), Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Bytes: 9}})
+	g.CallInternal(who, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(ref), Facts: &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Bytes: 9}})
 	for ; times > 0; times -= 10 {
-		do[*pb.AddToAlbumResponse](g.server, who, "Albums.Add", g.adding(ref, min(times, 10)))
+		do[*pb.AddToAlbumResponse](g.server, who, "Albums.Add", g.addRequest(ref, min(times, 10)))
 	}
 	return ref
 }
 
-func (g *gallery) adding(ref string, times int) *pb.AddToAlbumRequest {
+func (g *albumFixture) addRequest(ref string, times int) *pb.AddToAlbumRequest {
 	item := &pb.Album_Item{Type: &pb.Album_Item_Image{Image: &pb.Image{Media: &pb.Media{Ref: ref}, Caption: "canary"}}}
 	return &pb.AddToAlbumRequest{ConversationId: g.tribe, Seq: g.seq, Items: slices.Repeat([]*pb.Album_Item{item}, times)}
 }
 
-// seen returns the number of items that somebody finds in all pages.
-func (g *gallery) seen(who entity.Caller) (n int) {
+// countVisible returns the number of items that somebody finds in all pages.
+func (g *albumFixture) countVisible(who entity.Caller) (n int) {
 	for cursor, more := "", true; more; more = cursor != "" {
 		page := do[*pb.AlbumItemsResponse](g.server, who, "Albums.Items", &pb.AlbumItemsRequest{ConversationId: g.tribe, Seq: g.seq, Cursor: cursor})
 		n, cursor = n+len(page.Items), page.Cursor
@@ -50,86 +50,86 @@ func (g *gallery) seen(who entity.Caller) (n int) {
 	return n
 }
 
-func (g *gallery) fetches(who entity.Caller, ref string) bool {
-	call, _ := g.reg.NewInternalCall(who, &pb.LocateFileRequest{File: &pb.FilePlace{Ref: ref, ConversationId: g.tribe, Seq: g.seq}})
+func (g *albumFixture) canFetch(who entity.Caller, ref string) bool {
+	call, _ := g.Registry.NewInternalCall(who, &pb.LocateFileRequest{File: &pb.FilePlace{Ref: ref, ConversationId: g.tribe, Seq: g.seq}})
 	out, err := g.Call(call)
 	return err == nil && out.Err == nil
 }
 
-func (g *gallery) plead(who entity.Caller, id int) *entity.Error {
-	_, err := g.try(who, "Albums.Plead", &pb.PleadRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: uint64(id)})
+func (g *albumFixture) requestRemoval(who entity.Caller, id int) *entity.Error {
+	_, err := g.Try(who, "Albums.Plead", &pb.PleadRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: uint64(id)})
 	return err
 }
 
-func TestAFullAlbumOfManyPeopleIsReadAndDeletedWithinTheSmallestLimits(t *testing.T) {
-	g := newGallery(t, 125)
+func TestAlbums_FullAlbumWorksWithinMinimumLimits(t *testing.T) {
+	g := newAlbumFixture(t, 125)
 	for _, p := range g.people {
 		g.add(p, 4)
 	}
 	ref := g.add(g.people[1], 0)
-	if _, err := g.try(g.people[1], "Albums.Add", g.adding(ref, 1)); err == nil || err.Code != entity.TooLarge {
+	if _, err := g.Try(g.people[1], "Albums.Add", g.addRequest(ref, 1)); err == nil || err.Code != entity.TooLarge {
 		t.Errorf("item 501: %v, want too_large", err)
 	}
-	g.limits(map[string]any{"query_asks": 200, "step_reads": 2000, "step_writes": 1000})
-	if n := g.seen(g.people[2]); n != 500 {
+	g.SetLimits(map[string]any{"query_asks": 200, "step_reads": 2000, "step_writes": 1000})
+	if n := g.countVisible(g.people[2]); n != 500 {
 		t.Errorf("a member sees %d items, want 500", n)
 	}
 	if all := do[*pb.ListAlbumsResponse](g.server, g.people[2], "Albums.List", &pb.ListAlbumsRequest{ConversationId: g.tribe}).Albums; len(all) != 1 || all[0].Items != 500 {
 		t.Errorf("the albums are %v, want one with 500 items", all)
 	}
 	do[*pb.RevokeResponse](g.server, g.people[1], "Messages.Revoke", &pb.RevokeRequest{ConversationId: g.tribe, Seq: g.seq})
-	g.after(time.Minute)
+	g.WaitAndSettle(time.Minute)
 	files := do[*pb.ListFilesResponse](g.server, g.people[124], "Files.List", &pb.ListFilesRequest{}).Files
-	if n := g.rowsWith("canary"); n > 0 || len(files) > 0 {
+	if n := g.CountRowsWith("canary"); n > 0 || len(files) > 0 {
 		t.Errorf("%d rows have a caption, and the last person has the files %v; want none", n, files)
 	}
 }
 
-func TestTrollsCannotEmptyAnAlbum(t *testing.T) {
-	g := newGallery(t, 3)
+func TestAlbums_TrollsCannotEmptyAlbum(t *testing.T) {
+	g := newAlbumFixture(t, 3)
 	g.add(g.people[1], 40)
-	troll := g.signUp("troll")
+	troll := g.SignUp("troll")
 	for id := 1; id <= 40; id++ {
-		if err := g.plead(troll, id); (err == nil) != (id <= 30) {
+		if err := g.requestRemoval(troll, id); (err == nil) != (id <= 30) {
 			t.Fatalf("plea %d: %v; want 30 to be taken", id, err)
 		}
 		if id%10 == 0 {
-			g.after(8 * 24 * time.Hour) // Nobody answers.
+			g.WaitAndSettle(8 * 24 * time.Hour) // Nobody answers.
 		}
 	}
-	if n := g.seen(g.people[2]); n != 35 {
+	if n := g.countVisible(g.people[2]); n != 35 {
 		t.Errorf("one troll has left %d of 40 items, want 35", n)
 	}
 	for id := 6; id <= 40; id++ { // Each makes an account, pleads, and deletes it again.
-		troll = g.signUp(fmt.Sprint("troll", id))
-		if err := g.plead(troll, id); err != nil {
+		troll = g.SignUp(fmt.Sprint("troll", id))
+		if err := g.requestRemoval(troll, id); err != nil {
 			t.Fatal(err)
 		}
-		g.deleteAccount(troll)
-		g.deleteAccount(g.signUp(fmt.Sprint("bystander", id)))
-		g.after(3 * 24 * time.Hour)
+		g.DeleteAccount(troll)
+		g.DeleteAccount(g.SignUp(fmt.Sprint("bystander", id)))
+		g.WaitAndSettle(3 * 24 * time.Hour)
 	}
-	if n := g.seen(g.people[2]); n != 30 || g.rowsWith("troll17") != g.rowsWith("bystander17") {
-		t.Errorf("many trolls have left %d of 40 items, and %d rows about one of them; want 30, and as many as of any erased account", n, g.rowsWith("troll17"))
+	if n := g.countVisible(g.people[2]); n != 30 || g.CountRowsWith("troll17") != g.CountRowsWith("bystander17") {
+		t.Errorf("many trolls have left %d of 40 items, and %d rows about one of them; want 30, and as many as of any erased account", n, g.CountRowsWith("troll17"))
 	}
 }
 
-func TestWhoeverWasRightIsBelievedAgain(t *testing.T) {
-	g := newGallery(t, 3)
+func TestAlbums_UpheldRemovalRequestRestoresQuota(t *testing.T) {
+	g := newAlbumFixture(t, 3)
 	g.add(g.people[1], 40)
 	for id := 1; id <= 10; id++ {
-		if err := g.plead(g.people[2], id); err != nil || g.seen(g.people[2]) != 40-id {
-			t.Fatalf("plea %d: %v, and %d items are shown", id, err, g.seen(g.people[2]))
+		if err := g.requestRemoval(g.people[2], id); err != nil || g.countVisible(g.people[2]) != 40-id {
+			t.Fatalf("plea %d: %v, and %d items are shown", id, err, g.countVisible(g.people[2]))
 		}
 		do[*pb.RemoveAlbumItemResponse](g.server, g.people[0], "Albums.Remove", &pb.RemoveAlbumItemRequest{ConversationId: g.tribe, Seq: g.seq, ItemId: uint64(id)})
 	}
 }
 
-func TestToBlockPeopleKeepsNoPleaFromAModerator(t *testing.T) {
-	g := newGallery(t, 3)
+func TestAlbums_BlockHidesNoRemovalRequestFromModerator(t *testing.T) {
+	g := newAlbumFixture(t, 3)
 	g.add(g.people[1], 1)
 	do[*pb.BlockResponse](g.server, g.people[0], "Privacy.Block", &pb.BlockRequest{UserId: g.people[2].User})
-	if err := g.plead(g.people[2], 1); err != nil {
+	if err := g.requestRemoval(g.people[2], 1); err != nil {
 		t.Fatal(err)
 	}
 	if all := do[*pb.ActivityResponse](g.server, g.people[0], "Notices.List", &pb.ActivityRequest{}).Notices; len(all) != 1 || all[0].Why != pb.PostNotice_PLEADED {
@@ -137,40 +137,40 @@ func TestToBlockPeopleKeepsNoPleaFromAModerator(t *testing.T) {
 	}
 }
 
-func TestItemsAreInTheCopyOfTheirUploaderAndGoWithThem(t *testing.T) {
-	g := newGallery(t, 4)
+func TestAlbums_ItemsAreExportedAndErasedWithUploader(t *testing.T) {
+	g := newAlbumFixture(t, 4)
 	uploader, asker := g.people[2], g.people[3]
 	g.add(uploader, 3)
-	if err := g.plead(asker, 2); err != nil {
+	if err := g.requestRemoval(asker, 2); err != nil {
 		t.Fatal(err)
 	}
 	do[*pb.LeaveResponse](g.server, uploader, "Groups.Leave", &pb.LeaveRequest{ConversationId: g.tribe})
 	for who, want := range map[entity.Caller]int{uploader: 3, asker: 0} {
-		if n := strings.Count(strings.Join((&street{server: g.server}).copyFor(who), ""), "canary"); n != want {
+		if n := strings.Count(strings.Join((&observerFixture{server: g.server}).exportRows(who), ""), "canary"); n != want {
 			t.Errorf("the copy of %s has %d items, want %d", who.User, n, want)
 		}
 	}
-	g.deleteAccount(uploader)
-	g.after(time.Minute)
+	g.DeleteAccount(uploader)
+	g.WaitAndSettle(time.Minute)
 	album := do[*pb.GetAlbumResponse](g.server, asker, "Albums.Get", &pb.GetAlbumRequest{ConversationId: g.tribe, Seq: g.seq}).Album
-	if g.rowsWith("canary") > 0 || album.Items != 0 || album.Pleas[0].State != pb.RemovalPlea_REMOVED {
-		t.Errorf("%d rows have their captions, and the album is %v", g.rowsWith("canary"), album)
+	if g.CountRowsWith("canary") > 0 || album.Items != 0 || album.Pleas[0].State != pb.RemovalPlea_REMOVED {
+		t.Errorf("%d rows have their captions, and the album is %v", g.CountRowsWith("canary"), album)
 	}
 }
 
-func TestItemsGoWithTheirTribe(t *testing.T) {
-	g := newGallery(t, 3)
+func TestAlbums_ItemsAreDeletedWithTribe(t *testing.T) {
+	g := newAlbumFixture(t, 3)
 	g.add(g.people[2], 3)
 	do[*pb.DissolveTribeResponse](g.server, g.people[0], "Tribes.Dissolve", &pb.DissolveTribeRequest{ConversationId: g.tribe})
-	g.after(8 * 24 * time.Hour)
-	g.after(time.Minute)
-	if files := do[*pb.ListFilesResponse](g.server, g.people[2], "Files.List", &pb.ListFilesRequest{}).Files; g.rowsWith("canary") > 0 || len(files) > 0 {
-		t.Errorf("%d rows have a caption, and the files are %v; want none", g.rowsWith("canary"), files)
+	g.WaitAndSettle(8 * 24 * time.Hour)
+	g.WaitAndSettle(time.Minute)
+	if files := do[*pb.ListFilesResponse](g.server, g.people[2], "Files.List", &pb.ListFilesRequest{}).Files; g.CountRowsWith("canary") > 0 || len(files) > 0 {
+		t.Errorf("%d rows have a caption, and the files are %v; want none", g.CountRowsWith("canary"), files)
 	}
 }
 
-func TestWhoIsBannedWithAllTheirMessagesLeavesNoItems(t *testing.T) {
-	g := newGallery(t, 4)
+func TestAlbums_BanWithDeletionRemovesItems(t *testing.T) {
+	g := newAlbumFixture(t, 4)
 	spammer, seqs := g.people[2], []uint64{g.seq}
 	for range 2 {
 		seqs = append(seqs, do[*pb.CreateAlbumResponse](g.server, g.people[1], "Albums.Create", &pb.CreateAlbumRequest{ConversationId: g.tribe, Title: "More", Shared: true}).Seq)
@@ -180,13 +180,13 @@ func TestWhoIsBannedWithAllTheirMessagesLeavesNoItems(t *testing.T) {
 		g.add(g.people[1], 350)
 	}
 	ban := &pb.RemoveRequest{ConversationId: g.tribe, UserId: spammer.User, DeleteMessages: true}
-	if _, err := g.try(g.people[3], "Groups.Remove", ban); err == nil || g.seen(g.people[0]) != 450 {
-		t.Fatalf("the ban of a member: %v, and it leaves %d items; want a refusal and 450", err, g.seen(g.people[0]))
+	if _, err := g.Try(g.people[3], "Groups.Remove", ban); err == nil || g.countVisible(g.people[0]) != 450 {
+		t.Fatalf("the ban of a member: %v, and it leaves %d items; want a refusal and 450", err, g.countVisible(g.people[0]))
 	}
 	do[*pb.RemoveResponse](g.server, g.people[0], "Groups.Remove", ban)
-	g.after(time.Minute)
+	g.WaitAndSettle(time.Minute)
 	for _, g.seq = range seqs {
-		if n := g.seen(g.people[0]); n != 350 {
+		if n := g.countVisible(g.people[0]); n != 350 {
 			t.Errorf("album %d has %d items, want the 350 of somebody else", g.seq, n)
 		}
 	}
@@ -195,19 +195,19 @@ func TestWhoIsBannedWithAllTheirMessagesLeavesNoItems(t *testing.T) {
 	}
 }
 
-func TestWhoHasMadeAnAlbumAndWasBannedSeesOnlyTheirOwnItems(t *testing.T) {
-	g := newGallery(t, 3)
+func TestAlbums_BannedCreatorSeesOnlyOwnItems(t *testing.T) {
+	g := newAlbumFixture(t, 3)
 	maker := g.people[1]
 	own, others := g.add(maker, 1), g.add(g.people[2], 2)
 	do[*pb.RemoveResponse](g.server, g.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: g.tribe, UserId: maker.User})
 	album := do[*pb.GetAlbumResponse](g.server, maker, "Albums.Get", &pb.GetAlbumRequest{ConversationId: g.tribe, Seq: g.seq}).Album
-	if g.seen(maker) != 1 || album.Items != 1 || !g.fetches(maker, own) || g.fetches(maker, others) {
-		t.Errorf("they see %d items and are told of %d, want 1; they fetch those of others: %v", g.seen(maker), album.Items, g.fetches(maker, others))
+	if g.countVisible(maker) != 1 || album.Items != 1 || !g.canFetch(maker, own) || g.canFetch(maker, others) {
+		t.Errorf("they see %d items and are told of %d, want 1; they fetch those of others: %v", g.countVisible(maker), album.Items, g.canFetch(maker, others))
 	}
 }
 
-func TestStrangersDoNotSeeWhatAMinorHasAdded(t *testing.T) {
-	g := newGallery(t, 3)
+func TestAlbums_StrangersDoNotSeeItemsOfMinor(t *testing.T) {
+	g := newAlbumFixture(t, 3)
 	adult, minor := g.add(g.people[1], 1), g.add(g.people[2], 1)
 	pol, _ := policy.Profile("baba")
 	g.Policy(pol)
@@ -215,12 +215,12 @@ func TestStrangersDoNotSeeWhatAMinorHasAdded(t *testing.T) {
 		do[*pb.DeclareAgeResponse](g.server, p, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1990-01-01", Country: "US"})
 	}
 	do[*pb.CorrectAgeResponse](g.server, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: g.people[2].User, BirthDate: "2011-06-15"})
-	for _, who := range []entity.Caller{g.signUp("stranger"), {Tenant: 1, Number: 77}} { // The second is not signed in.
-		if g.seen(who) != 1 || !g.fetches(who, adult) || g.fetches(who, minor) {
-			t.Errorf("%q sees %d items, want 1; fetches the adult's: %v, the minor's: %v", who.User, g.seen(who), g.fetches(who, adult), g.fetches(who, minor))
+	for _, who := range []entity.Caller{g.SignUp("stranger"), {Tenant: 1, Number: 77}} { // The second is not signed in.
+		if g.countVisible(who) != 1 || !g.canFetch(who, adult) || g.canFetch(who, minor) {
+			t.Errorf("%q sees %d items, want 1; fetches the adult's: %v, the minor's: %v", who.User, g.countVisible(who), g.canFetch(who, adult), g.canFetch(who, minor))
 		}
 	}
-	if n := g.seen(g.people[1]); n != 2 {
+	if n := g.countVisible(g.people[1]); n != 2 {
 		t.Errorf("a member sees %d items, want 2", n)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"kith/actors/sim"
 )
 
-func TestEveryCallSurvivesTheWayToAnotherServer(t *testing.T) {
+func TestAllFeatures_CallsSurviveForwardingToAnotherNode(t *testing.T) {
 	r, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)

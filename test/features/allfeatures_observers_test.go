@@ -28,8 +28,8 @@ import (
 // call if any reply or any event differs. So this also finds what no single field shows. Fields
 // that cannot be tried in this way are in a line that begins with "apart", below the reason.
 
-// onlookers are the people who look at ann, in the order of the lines.
-var onlookers = []string{
+// observers are the people who look at ann, in the order of the lines.
+var observers = []string{
 	"direct",   // has a direct conversation with ann
 	"member",   // is in a group with ann
 	"friend",   // is a friend of ann
@@ -41,14 +41,14 @@ var onlookers = []string{
 	"blocked",  // has a direct conversation with ann and was blocked by her
 }
 
-func TestWhatOthersNotice(t *testing.T) {
+func TestAllFeatures_DeclareObservableEffects(t *testing.T) {
 	covered := map[string][]string{} // the fields that are in a line, by method
 	quiet := map[string][]string{}   // what somebody finds if ann does nothing
 	leftOut := map[string]bool{}     // the features whose lines -run does not select
-	for _, who := range onlookers {
-		s := newStreet(t)
-		s.rest()
-		quiet[who] = s.look(who)
+	for _, who := range observers {
+		s := newObserverFixture(t)
+		s.skipCall()
+		quiet[who] = s.observe(who)
 	}
 	for _, line := range readSeen(t) {
 		if line.words[0] == "apart" {
@@ -62,14 +62,14 @@ func TestWhatOthersNotice(t *testing.T) {
 		t.Run(line.feature+" "+method+" "+text, func(t *testing.T) {
 			delete(leftOut, line.feature)
 			var got []string
-			for _, who := range onlookers {
-				s := newStreet(t)
+			for _, who := range observers {
+				s := newObserverFixture(t)
 				covered[method] = append(covered[method], s.act(method, text)...)
-				seen := s.look(who)
-				if found := onlyInTheCopy(quiet[who], seen); found != "" {
+				seen := s.observe(who)
+				if found := exportOnlyDifference(quiet[who], seen); found != "" {
 					t.Errorf("only the copy of their data tells %s: %s", who, found)
 				}
-				if found := difference(quiet[who], seen); found != "" {
+				if found := firstDifference(quiet[who], seen); found != "" {
 					got = append(got, who)
 					if !slices.Contains(want, who) {
 						t.Errorf("%s notices it: %s", who, found)
@@ -81,8 +81,8 @@ func TestWhatOthersNotice(t *testing.T) {
 			}
 		})
 	}
-	for _, m := range newServer(t).reg.Methods() {
-		for _, field := range personal(m) {
+	for _, m := range newServer(t).Registry.Methods() {
+		for _, field := range personalFields(m) {
 			if !slices.Contains(covered[m.Name], field) && !leftOut[m.Feature] {
 				t.Errorf("add to %s/%s.seen who notices %s with the field %s", m.Feature, m.Feature, m.Name, field)
 			}
@@ -92,9 +92,9 @@ func TestWhatOthersNotice(t *testing.T) {
 
 // A blocked person must not find out that they are blocked. What they find is what somebody finds
 // to whom ann shows nothing, and whom she does not answer.
-func TestABlockLooksLikeSilence(t *testing.T) {
+func TestPrivacy_BlockLooksLikeSilence(t *testing.T) {
 	for _, who := range []string{"direct", "member", "stranger", "follower"} {
-		silent, calls := newStreet(t), len(pb.Act_name)-1
+		silent, calls := newObserverFixture(t), len(pb.Act_name)-1
 		if who == "follower" { // Whom ann has removed, and does not follow any more.
 			silent.act("Pages.Remove", fmt.Sprintf("user_id: %q", who))
 			silent.act("Pages.Unfollow", fmt.Sprintf("user_id: %q", who))
@@ -103,30 +103,30 @@ func TestABlockLooksLikeSilence(t *testing.T) {
 		for act := pb.Act_ACT_UNSPECIFIED + 1; pb.Act_name[int32(act)] != ""; act++ {
 			silent.act("Privacy.Except", fmt.Sprintf("act: %s user_ids: %q rule: REFUSED", act, who))
 		}
-		blocked := newStreet(t)
+		blocked := newObserverFixture(t)
 		blocked.act("Privacy.Block", fmt.Sprintf("user_id: %q", who))
 		for range calls - 1 {
-			blocked.rest()
+			blocked.skipCall()
 		}
-		if found := difference(silent.look(who), blocked.look(who)); found != "" {
+		if found := firstDifference(silent.observe(who), blocked.observe(who)); found != "" {
 			t.Errorf("a blocked %s notices it: %s", who, found)
 		}
 	}
 }
 
 // A stranger to a minor must not reach them, and finds what others find who are refused everything.
-func TestAMinorLooksLikeSilence(t *testing.T) {
-	silent, minor := newStreet(t), newStreet(t)
+func TestAges_MinorLooksLikeSilence(t *testing.T) {
+	silent, minor := newObserverFixture(t), newObserverFixture(t)
 	minor.act("Ages.Declare", `birth_date: "2011-06-01"`)
 	for act := pb.Act_ACT_UNSPECIFIED + 1; pb.Act_name[int32(act)] != ""; act++ {
 		silent.act("Privacy.Except", fmt.Sprintf(`act: %s user_ids: "stranger" rule: REFUSED`, act))
 		if act > 1 {
-			minor.rest()
+			minor.skipCall()
 		}
 	}
 	// Adults must not find a minor by their username, although whoever knows it can notice that. No card tells it to a stranger.
 	finds := func(line string) bool { return strings.HasPrefix(line, "Profiles.Find ") }
-	if found := difference(slices.DeleteFunc(silent.look("stranger"), finds), slices.DeleteFunc(minor.look("stranger"), finds)); found != "" {
+	if found := firstDifference(slices.DeleteFunc(silent.observe("stranger"), finds), slices.DeleteFunc(minor.observe("stranger"), finds)); found != "" {
 		t.Errorf("a stranger to a minor notices it: %s", found)
 	}
 }
@@ -134,7 +134,7 @@ func TestAMinorLooksLikeSilence(t *testing.T) {
 // parseNoticed splits a line into the method, who notices it, and the request.
 func parseNoticed(words []string) (method string, who []string, text string) {
 	for i, word := range words[2:] {
-		if !slices.Contains(onlookers, word) && word != "nobody" {
+		if !slices.Contains(observers, word) && word != "nobody" {
 			return words[1], who, strings.Join(words[2+i:], " ")
 		}
 		if word != "nobody" {
@@ -144,8 +144,8 @@ func parseNoticed(words []string) (method string, who []string, text string) {
 	return words[1], who, ""
 }
 
-// personal returns the fields of a command with which people change something of their own.
-func personal(m *entity.Method) (fields []string) {
+// personalFields returns the fields of a command with which people change something of their own.
+func personalFields(m *entity.Method) (fields []string) {
 	if m.Internal || m.ReadOnly() || m.On == pb.Kind_CONVERSATION {
 		return nil
 	}
@@ -158,23 +158,23 @@ func personal(m *entity.Method) (fields []string) {
 	return fields
 }
 
-// A street is a world in which ann lives among the onlookers.
-type street struct {
+// A observerFixture is a world in which ann lives among the onlookers.
+type observerFixture struct {
 	*server
 	direct, blocked, team, page uint64 // the conversations of ann
 }
 
-func newStreet(t *testing.T) *street {
-	s := &street{server: newServer(t)}
+func newObserverFixture(t *testing.T) *observerFixture {
+	s := &observerFixture{server: newServer(t)}
 	me := caller(1, ann)
 	tablet := me
 	tablet.Device = "tablet"
 	people := []entity.Caller{me, tablet}
-	for _, who := range onlookers {
+	for _, who := range observers {
 		people = append(people, caller(1, who))
 	}
 	for _, c := range people {
-		connect := s.reg.ByName("Devices.Connect")
+		connect := s.Registry.ByName("Devices.Connect")
 		if _, err := s.Call(&entity.Call{Method: connect, To: c.Ref(), Caller: c, Req: connect.New()}); err != nil {
 			t.Fatal(err)
 		}
@@ -200,7 +200,7 @@ func newStreet(t *testing.T) *street {
 		return id
 	}
 	s.direct, s.blocked = open("direct"), open("blocked")
-	s.team = s.openGroup(me)
+	s.team = s.CreateGroup(me)
 	for _, who := range []string{"member", "former"} {
 		do[*pb.JoinResponse](s.server, caller(1, who), "Groups.Join", &pb.JoinRequest{ConversationId: s.team})
 	}
@@ -212,7 +212,7 @@ func newStreet(t *testing.T) *street {
 	follow(caller(1, "follower"), me)
 	follow(me, caller(1, "follower"))
 	for _, id := range []uint64{s.direct, s.blocked, s.team, s.page} {
-		s.send(me, id, "hello")
+		s.Send(me, id, "hello")
 	}
 	do[*pb.LeaveResponse](s.server, caller(1, "former"), "Groups.Leave", &pb.LeaveRequest{ConversationId: s.team})
 	do[*pb.BlockResponse](s.server, me, "Privacy.Block", &pb.BlockRequest{UserId: "blocked"})
@@ -220,80 +220,80 @@ func newStreet(t *testing.T) *street {
 }
 
 // act makes ann's call, and returns the fields of its request.
-func (s *street) act(method, text string) (fields []string) {
-	s.t.Helper()
+func (s *observerFixture) act(method, text string) (fields []string) {
+	s.T.Helper()
 	return s.actAs(ann, method, text)
 }
 
-func (s *street) actAs(who, method, text string) (fields []string) {
-	s.t.Helper()
-	m := s.reg.ByName(method)
+func (s *observerFixture) actAs(who, method, text string) (fields []string) {
+	s.T.Helper()
+	m := s.Registry.ByName(method)
 	if m == nil {
-		s.t.Fatalf("there is no method %s", method)
+		s.T.Fatalf("there is no method %s", method)
 	}
 	req := m.New()
 	text = strings.NewReplacer("$direct", fmt.Sprint(s.direct), "$team", fmt.Sprint(s.team)).Replace(text)
 	if err := prototext.Unmarshal([]byte(text), req); err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	for _, word := range strings.Fields(text) {
 		name, _, _ := strings.Cut(word, "{")
 		fields = append(fields, strings.TrimSuffix(name, ":"))
 	}
-	if _, refused := s.try(caller(1, who), method, req); refused != nil {
-		s.t.Fatalf("%s: %v", method, refused)
+	if _, refused := s.Try(caller(1, who), method, req); refused != nil {
+		s.T.Fatalf("%s: %v", method, refused)
 	}
 	return fields
 }
 
-// rest lets as much time pass as a call of ann's takes.
-func (s *street) rest() {
-	s.requests++
+// skipCall lets as much time pass as a call of ann's takes.
+func (s *observerFixture) skipCall() {
+	s.Requests++
 	if err := s.Advance(time.Second); err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 }
 
-// look calls every method as somebody who is interested in ann: first all queries, then all
+// observe calls every method as somebody who is interested in ann: first all queries, then all
 // commands. It returns what they receive.
-func (s *street) look(who string) (all []string) {
+func (s *observerFixture) observe(who string) (all []string) {
 	if err := s.Advance(time.Minute); err != nil { // Until then a card can lack the latest follower.
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	me := caller(1, who)
 	s.Heard = func(e *entity.Event) {
 		if slices.Contains(e.Audience.Users, me.Number) {
-			all = append(all, fmt.Sprintf("event %s %s", e.Type.Name, plain(e.Body)))
+			all = append(all, fmt.Sprintf("event %s %s", e.Type.Name, formatWithoutTokens(e.Body)))
 		}
 	}
 	for _, readOnly := range []bool{true, false} {
-		for _, m := range s.reg.Methods() {
+		for _, m := range s.Registry.Methods() {
 			if m.Internal || m.ReadOnly() != readOnly {
 				continue
 			}
 			for _, conversation := range []uint64{s.direct, s.blocked, s.team, s.page} {
-				reply, refused := s.try(me, m.Name, s.about(m, conversation))
+				reply, refused := s.Try(me, m.Name, s.requestAboutAnn(m, conversation))
 				if refused != nil {
 					all = append(all, fmt.Sprintf("%s refused %v", m.Name, refused))
 				} else {
-					all = append(all, fmt.Sprintf("%s %s", m.Name, plain(reply)))
+					all = append(all, fmt.Sprintf("%s %s", m.Name, formatWithoutTokens(reply)))
 				}
 				if m.New().ProtoReflect().Descriptor().Fields().ByName("conversation_id") == nil {
 					break // The other calls would be the same.
 				}
 			}
 		}
-		all = append(all, s.copyFor(me)...)
+		all = append(all, s.exportRows(me)...)
 	}
 	return all
 }
 
-// about returns a request that asks for everything about ann.
-func (s *street) about(m *entity.Method, conversation uint64) proto.Message {
+// requestAboutAnn returns a request that asks for everything about ann.
+func (s *observerFixture) requestAboutAnn(m *entity.Method, conversation uint64) proto.Message {
 	req := m.New().ProtoReflect()
 	for name, value := range map[protoreflect.Name]any{
 		"conversation_id": conversation, "user_id": ann, "username": "ann_the_first", "name": "club", "seq": uint64(2), "people": true, "totals": true,
-		"content": say("hello").ProtoReflect(),
+		"content": textContent("hello").ProtoReflect(),
 	} {
 		if fd := req.Descriptor().Fields().ByName(name); fd != nil {
 			req.Set(fd, protoreflect.ValueOf(value))
@@ -305,31 +305,31 @@ func (s *street) about(m *entity.Method, conversation uint64) proto.Message {
 	return req.Interface()
 }
 
-// plain formats a message without sync tokens, which are never the same.
-func plain(m proto.Message) string {
+// formatWithoutTokens formats a message without sync tokens, which are never the same.
+func formatWithoutTokens(m proto.Message) string {
 	m = proto.Clone(m)
-	strip(m.ProtoReflect())
+	clearTokens(m.ProtoReflect())
 	return sim.Format(entity.Outcome{Reply: m})
 }
 
-func strip(m protoreflect.Message) {
+func clearTokens(m protoreflect.Message) {
 	m.Range(func(fd protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {
 		case fd.Name() == "token":
 			m.Clear(fd)
 		case fd.Message() != nil && fd.IsList():
 			for i := range v.List().Len() {
-				strip(v.List().Get(i).Message())
+				clearTokens(v.List().Get(i).Message())
 			}
 		case fd.Message() != nil:
-			strip(v.Message())
+			clearTokens(v.Message())
 		}
 		return true
 	})
 }
 
-// difference returns the first difference between two worlds, or "".
-func difference(quiet, found []string) string {
+// firstDifference returns the first difference between two worlds, or "".
+func firstDifference(quiet, found []string) string {
 	for i := range max(len(quiet), len(found)) {
 		switch {
 		case i >= len(quiet):

@@ -14,7 +14,7 @@ import (
 	"kith/actors/sim"
 )
 
-func TestEveryFeatureAgreesWithItsContract(t *testing.T) {
+func TestAllFeatures_MatchTheirDeclarations(t *testing.T) {
 	if _, err := entity.New(feature.All...); err != nil {
 		t.Error(err)
 	}
@@ -24,13 +24,13 @@ func TestScripts(t *testing.T) {
 	sim.RunScripts(t, featureDir+"*/*.txt", feature.All...)
 }
 
-// TestStrangersLearnNothing makes every call that names a conversation, as a user who is not a
+// TestAllFeatures_RevealNothingToStrangers makes every call that names a conversation, as a user who is not a
 // member. The answer must be the same whether the conversation exists or not.
-func TestStrangersLearnNothing(t *testing.T) {
+func TestAllFeatures_RevealNothingToStrangers(t *testing.T) {
 	s := newServer(t)
 	alice := caller(1, "alice")
 	team := do[*pb.CreateGroupResponse](s, alice, "Groups.Create", &pb.CreateGroupRequest{Name: "team"}).ConversationId
-	s.send(alice, team, "hello")
+	s.Send(alice, team, "hello")
 	same := caller(1, "mallory")
 	same.Number = alice.Number
 	cases := []struct {
@@ -42,7 +42,7 @@ func TestStrangersLearnNothing(t *testing.T) {
 		{"alice in another tenant", caller(2, "alice"), team},
 		{"another subject with alice's number", same, team},
 	}
-	for _, m := range s.reg.Methods() {
+	for _, m := range s.Registry.Methods() {
 		id := m.New().ProtoReflect().Descriptor().Fields().ByName("conversation_id")
 		if m.Internal || id == nil {
 			continue
@@ -50,7 +50,7 @@ func TestStrangersLearnNothing(t *testing.T) {
 		ask := func(who entity.Caller, conversation uint64) string {
 			req := m.New()
 			req.ProtoReflect().Set(id, protoreflect.ValueOfUint64(conversation))
-			reply, refused := s.try(who, m.Name, req)
+			reply, refused := s.Try(who, m.Name, req)
 			if refused == nil {
 				return fmt.Sprint(reply) // People.Get only needs the conversation to say more.
 			}
@@ -65,14 +65,14 @@ func TestStrangersLearnNothing(t *testing.T) {
 	}
 }
 
-func TestTwoTenantsNeverMeet(t *testing.T) {
+func TestAllFeatures_IsolateTenants(t *testing.T) {
 	s := newServer(t)
 	live := func(tenant entity.Tenant) {
 		alice, bob := caller(tenant, "alice"), caller(tenant, "bob")
 		ab := do[*pb.OpenDirectResponse](s, alice, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
-		team := s.openGroup(bob)
+		team := s.CreateGroup(bob)
 		do[*pb.JoinResponse](s, alice, "Groups.Join", &pb.JoinRequest{ConversationId: team})
-		seq := s.send(alice, ab, "hello")
+		seq := s.Send(alice, ab, "hello")
 		do[*pb.DeleteResponse](s, bob, "Messages.Delete", &pb.DeleteRequest{ConversationId: ab, Seqs: []uint64{seq}})
 		do[*pb.RevokeResponse](s, alice, "Messages.Revoke", &pb.RevokeRequest{ConversationId: ab, Seq: seq})
 		do[*pb.LeaveResponse](s, alice, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
@@ -92,11 +92,11 @@ func TestTwoTenantsNeverMeet(t *testing.T) {
 // key and the time.
 func (s *server) rowsOf(tenant byte) *sim.Model {
 	const (
-		tenantAt    = 2 // position after the shard
-		tableAt     = tenantAt + 4 + 1
-		dueTenantAt = tableAt + 1 + 8
-		due         = 0x0B
-		stamped     = 0x08
+		tenantAt      = 2 // position after the shard
+		tableAt       = tenantAt + 4 + 1
+		dueTenantAt   = tableAt + 1 + 8
+		due           = 0x0B
+		revisionTable = 0x08
 	)
 	rows := sim.NewModel()
 	err := s.Rows().Scan(nil, nil, false, func(key, val []byte) bool {
@@ -104,10 +104,10 @@ func (s *server) rowsOf(tenant byte) *sim.Model {
 		switch {
 		case of == 0 && key[tableAt] == due:
 			of = key[dueTenantAt+3]
-		case of == 0 && key[tableAt] == stamped:
+		case of == 0 && key[tableAt] == revisionTable:
 			return true // A row of the server itself.
 		case of != 1 && of != 2:
-			s.t.Errorf("row %x belongs to no tenant", key)
+			s.T.Errorf("row %x belongs to no tenant", key)
 		}
 		if of == tenant {
 			rows.Commit([]entity.Write{{Key: bytes.Clone(key), Val: bytes.Clone(val)}})
@@ -115,51 +115,51 @@ func (s *server) rowsOf(tenant byte) *sim.Model {
 		return true
 	})
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	return rows
 }
 
 // Its rows would be a list of who talks to it, and all of them would have to pass through one entity.
-func TestNoCallGivesAnAssistantRows(t *testing.T) {
+func TestAllFeatures_WriteNoRowsForAssistant(t *testing.T) {
 	for _, who := range []entity.Caller{caller(1, ann), entity.KeyCaller(1, "shop", "")} {
-		s := newStreet(t)
+		s := newObserverFixture(t)
 		do[*pb.OpenDirectResponse](s.server, caller(1, ann), "Directs.Open", &pb.OpenDirectRequest{UserId: assistant})
 		do[*pb.InviteResponse](s.server, caller(1, ann), "Groups.Invite", &pb.InviteRequest{ConversationId: s.team, UserIds: []string{assistant}})
-		for _, m := range s.reg.Methods() {
+		for _, m := range s.Registry.Methods() {
 			fields := m.New().ProtoReflect().Descriptor().Fields()
 			one, many := fields.ByName("user_id"), fields.ByName("user_ids")
 			if one == nil && many == nil || m.CheckCaller(who) != nil {
 				continue
 			}
-			req := s.about(m, s.team).ProtoReflect()
+			req := s.requestAboutAnn(m, s.team).ProtoReflect()
 			if one != nil {
 				req.Set(one, protoreflect.ValueOfString(assistant))
 			} else {
 				req.Mutable(many).List().Set(0, protoreflect.ValueOfString(assistant))
 			}
-			if _, refused := s.try(who, m.Name, req.Interface()); refused != nil && refused.Code == entity.Internal {
+			if _, refused := s.Try(who, m.Name, req.Interface()); refused != nil && refused.Code == entity.Internal {
 				t.Errorf("%s: %v", m.Name, refused)
 			}
-			for key := range s.keys() {
+			for key := range s.rowsByKey() {
 				if entity.RefOfKey([]byte(key)).IsAssistant() {
-					table, _ := s.reg.TableOf([]byte(key))
+					table, _ := s.Registry.TableOf([]byte(key))
 					t.Fatalf("after %s the assistant has a row of the table %s", m.Name, table)
 				}
 			}
 		}
-		if got := s.verified(s.team).verify(); got != "" {
+		if got := s.copyForVerify(s.team).verify(); got != "" {
 			t.Errorf("Verify = %s, want nothing", got)
 		}
 	}
 }
 
 // Otherwise something could be stored in a room, or about it in a list of chats.
-func TestOtherMethodsTakeARoomForAConversationThatDoesNotExist(t *testing.T) {
+func TestAllFeatures_TreatRoomAsMissingConversation(t *testing.T) {
 	s := newServer(t)
-	ann := s.signUp("ann")
-	room := s.openRoom(ann)
-	for _, m := range s.reg.PublicMethods() {
+	ann := s.SignUp("ann")
+	room := s.createRoom(ann)
+	for _, m := range s.Registry.PublicMethods() {
 		fields := m.New().ProtoReflect().Descriptor().Fields()
 		if m.Gateway || m.Feature == "rooms" || fields.ByName("conversation_id") == nil {
 			continue
@@ -168,9 +168,9 @@ func TestOtherMethodsTakeARoomForAConversationThatDoesNotExist(t *testing.T) {
 			req := m.New().ProtoReflect()
 			req.Set(fields.ByName("conversation_id"), protoreflect.ValueOfUint64(conversation))
 			if content := fields.ByName("content"); content != nil {
-				req.Set(content, protoreflect.ValueOfMessage(say("hello").ProtoReflect()))
+				req.Set(content, protoreflect.ValueOfMessage(textContent("hello").ProtoReflect()))
 			}
-			reply, refused := s.try(who, m.Name, req.Interface())
+			reply, refused := s.Try(who, m.Name, req.Interface())
 			return strings.ReplaceAll(fmt.Sprint(reply, refused), fmt.Sprint(conversation), "ID")
 		}
 		for _, who := range []entity.Caller{ann, entity.KeyCaller(1, "shop", "")} {

@@ -47,13 +47,13 @@ var viewers = []string{"owner", "member", "left", "removed", "returned", "newcom
 // refusal means that the query is refused.
 const refusal = "-"
 
-// A seen is a line of such a file: its feature and its words.
-type seen struct {
+// A seenLine is a line of such a file: its feature and its words.
+type seenLine struct {
 	feature string
 	words   []string
 }
 
-func readSeen(t *testing.T) (all []seen) {
+func readSeen(t *testing.T) (all []seenLine) {
 	files, err := filepath.Glob(featureDir + "*/*.seen")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("there is no .seen file: %v", err)
@@ -65,16 +65,16 @@ func readSeen(t *testing.T) (all []seen) {
 		}
 		for line := range strings.Lines(string(text)) {
 			if words := strings.Fields(line); len(words) > 0 && words[0] != "#" {
-				all = append(all, seen{filepath.Base(filepath.Dir(file)), words})
+				all = append(all, seenLine{filepath.Base(filepath.Dir(file)), words})
 			}
 		}
 	}
 	return all
 }
 
-// shown returns what a query shows to each viewer in a group or a channel, or nil if no file
+// expectedVisibility returns what a query shows to each viewer in a group or a channel, or nil if no file
 // contains it.
-func shown(all []seen, where, query string) []string {
+func expectedVisibility(all []seenLine, where, query string) []string {
 	for _, s := range all {
 		if len(s.words) < 2 || s.words[1] != query || !slices.Contains([]string{where, "both", "nobody"}, s.words[0]) {
 			continue
@@ -88,19 +88,19 @@ func shown(all []seen, where, query string) []string {
 	return nil
 }
 
-// TestWhoSeesWhat calls every query that shows something of a conversation, as every kind of
+// TestAllFeatures_DeclareVisibility calls every query that shows something of a conversation, as every kind of
 // viewer.
-func TestWhoSeesWhat(t *testing.T) {
+func TestAllFeatures_DeclareVisibility(t *testing.T) {
 	files := readSeen(t)
 	for _, name := range []string{"group", "channel"} {
 		t.Run(name, func(t *testing.T) {
-			s := &seeing{server: newServer(t), heard: map[string]string{}, sent: map[string]uint64{}, files: files}
-			s.live(name == "channel")
-			for _, m := range s.reg.Methods() {
+			s := &visibilityFixture{server: newServer(t), heard: map[string]string{}, sent: map[string]uint64{}, files: files}
+			s.buildHistory(name == "channel")
+			for _, m := range s.Registry.Methods() {
 				if !showsConversations(m) {
 					continue
 				}
-				want := shown(files, name, m.Name)
+				want := expectedVisibility(files, name, m.Name)
 				if want == nil {
 					t.Errorf("%s shows something of a conversation: add to %s/%s.seen what it shows to whom", m.Name, m.Feature, m.Feature)
 				}
@@ -108,11 +108,11 @@ func TestWhoSeesWhat(t *testing.T) {
 					s.compare(m.Name, viewers[i], s.ask(m, viewers[i]), want[i])
 				}
 			}
-			for i, want := range shown(files, name, "recovery") {
+			for i, want := range expectedVisibility(files, name, "recovery") {
 				s.compare("recovery", viewers[i], s.recover(viewers[i]), want)
 			}
-			for i, want := range shown(files, name, "copy") {
-				s.compare("the copy", viewers[i], s.copy(viewers[i]), want)
+			for i, want := range expectedVisibility(files, name, "copy") {
+				s.compare("the copy", viewers[i], s.export(viewers[i]), want)
 			}
 		})
 	}
@@ -137,103 +137,103 @@ func hasEvents(d protoreflect.MessageDescriptor, within []protoreflect.FullName)
 	return false
 }
 
-// A seeing is a conversation that people have joined and left.
-type seeing struct {
+// A visibilityFixture is a conversation that people have joined and left.
+type visibilityFixture struct {
 	*server
 	id    uint64
 	seqs  []uint64          // of its messages: "stays", "edited" and others
 	sent  map[string]uint64 // the seq of the message that a feature has sent, by its name
-	files []seen
+	files []seenLine
 	ref   string            // of a file of the owner
 	heard map[string]string // everything that a person received live
 }
 
-// live creates the events of the conversation. While some people were away, one message was
+// buildHistory creates the events of the conversation. While some people were away, one message was
 // edited and another one sent.
-func (s *seeing) live(channel bool) {
+func (s *visibilityFixture) buildHistory(channel bool) {
 	owner := caller(1, "owner")
 	if channel {
 		s.id = do[*pb.CreateChannelResponse](s.server, owner, "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true}).ConversationId
 	} else {
-		s.id = s.openGroup(owner)
+		s.id = s.CreateGroup(owner)
 	}
 	hidden := true
-	s.say("owner", "Groups.Change", &pb.ChangeGroupRequest{HistoryHidden: &hidden})
+	s.command("owner", "Groups.Change", &pb.ChangeGroupRequest{HistoryHidden: &hidden})
 	for _, user := range []string{"member", "left", "removed", "returned", "zoe"} {
-		s.say(user, "Groups.Join", &pb.JoinRequest{})
+		s.command(user, "Groups.Join", &pb.JoinRequest{})
 	}
 	s.ref = s.upload(owner)
 	s.post("stays")
 	edited := s.post("before")
-	s.happens("before")
+	s.runCalls("before")
 
-	s.say("left", "Groups.Leave", &pb.LeaveRequest{})
-	s.say("returned", "Groups.Leave", &pb.LeaveRequest{})
-	s.say("owner", "Groups.Remove", &pb.RemoveRequest{UserId: "removed"})
-	s.say("owner", "Messages.Edit", &pb.EditRequest{Seq: edited, Content: say("edited")})
-	s.happens("away")
+	s.command("left", "Groups.Leave", &pb.LeaveRequest{})
+	s.command("returned", "Groups.Leave", &pb.LeaveRequest{})
+	s.command("owner", "Groups.Remove", &pb.RemoveRequest{UserId: "removed"})
+	s.command("owner", "Messages.Edit", &pb.EditRequest{Seq: edited, Content: textContent("edited")})
+	s.runCalls("away")
 	s.post("later")
 
-	s.say("returned", "Groups.Join", &pb.JoinRequest{})
-	s.say("newcomer", "Groups.Join", &pb.JoinRequest{})
+	s.command("returned", "Groups.Join", &pb.JoinRequest{})
+	s.command("newcomer", "Groups.Join", &pb.JoinRequest{})
 	name := "renamed"
-	s.say("owner", "Groups.Change", &pb.ChangeGroupRequest{Name: &name})
+	s.command("owner", "Groups.Change", &pb.ChangeGroupRequest{Name: &name})
 	s.post("last")
 }
 
-// happens makes the calls in the .seen files for a period.
-func (s *seeing) happens(when string) {
-	s.t.Helper()
+// runCalls makes the calls in the .seen files for a period.
+func (s *visibilityFixture) runCalls(when string) {
+	s.T.Helper()
 	for _, line := range s.files {
 		if line.words[0] != when {
 			continue
 		}
-		m := s.reg.ByName(line.words[2])
+		m := s.Registry.ByName(line.words[2])
 		if m == nil {
-			s.t.Fatalf("%s.seen: there is no method %s", line.feature, line.words[2])
+			s.T.Fatalf("%s.seen: there is no method %s", line.feature, line.words[2])
 		}
 		text := strings.NewReplacer("$stays", fmt.Sprint(s.seqs[0]), "$edited", fmt.Sprint(s.seqs[1]), "$it", fmt.Sprint(s.sent[line.feature]), "$file", s.ref).
 			Replace(strings.Join(line.words[3:], " "))
 		req := m.New()
 		if err := prototext.Unmarshal([]byte(text), req); err != nil {
-			s.t.Fatalf("%s.seen: %v", line.feature, err)
+			s.T.Fatalf("%s.seen: %v", line.feature, err)
 		}
 		sent := len(s.seqs)
-		if s.say(line.words[1], m.Name, req); len(s.seqs) > sent {
+		if s.command(line.words[1], m.Name, req); len(s.seqs) > sent {
 			s.sent[line.feature] = s.seqs[sent]
 		}
 	}
 }
 
 // upload stores a file, as the gateway does, and returns its ref.
-func (s *seeing) upload(who entity.Caller) string {
+func (s *visibilityFixture) upload(who entity.Caller) string {
 	ref := do[*pb.BeginFileResponse](s.server, who, "Files.Begin", &pb.BeginFileRequest{Bytes: 1}).Ref
 	finish := &pb.FinishFileRequest{Ref: ref, Facts: &pb.FileFacts{Bytes: 1}}
-	if out, err := s.Call(&entity.Call{Method: s.reg.ByName("Files.Finish"), To: who.Ref(), Caller: who, Req: finish}); err != nil || out.Err != nil {
-		s.t.Fatalf("Files.Finish: %v %v", err, out.Err)
+	if out, err := s.Call(&entity.Call{Method: s.Registry.ByName("Files.Finish"), To: who.Ref(), Caller: who, Req: finish}); err != nil || out.Err != nil {
+		s.T.Fatalf("Files.Finish: %v %v", err, out.Err)
 	}
 	return ref
 }
 
 // post sends a message from the owner, and returns its seq.
-func (s *seeing) post(text string) uint64 {
-	return s.say("owner", "Messages.Send", &pb.SendRequest{Content: say(text)}).(*pb.SendResponse).Seq
+func (s *visibilityFixture) post(text string) uint64 {
+	return s.command("owner", "Messages.Send", &pb.SendRequest{Content: textContent(text)}).(*pb.SendResponse).Seq
 }
 
-// say calls a command as a user, and records who receives what.
-func (s *seeing) say(user, method string, req proto.Message) proto.Message {
-	s.t.Helper()
+// command calls a command as a user, and records who receives what.
+func (s *visibilityFixture) command(user, method string, req proto.Message) proto.Message {
+	s.T.Helper()
 	r := req.ProtoReflect()
-	s.requests++
+	s.Requests++
 	r.Set(r.Descriptor().Fields().ByName("conversation_id"), protoreflect.ValueOfUint64(s.id))
-	r.Set(r.Descriptor().Fields().ByName("request_id"), protoreflect.ValueOfString(fmt.Sprint("said", s.requests)))
-	call, refused := s.reg.NewCall(s.reg.ByName(method), caller(1, user), req)
+	r.Set(r.Descriptor().Fields().ByName("request_id"), protoreflect.ValueOfString(fmt.Sprint("said", s.Requests)))
+	call, refused := s.Registry.NewCall(s.Registry.ByName(method), caller(1, user), req)
 	if refused != nil {
-		s.t.Fatalf("%s of %s: %v", method, user, refused)
+		s.T.Fatalf("%s of %s: %v", method, user, refused)
 	}
 	out, err := s.Call(call)
 	if err != nil || out.Err != nil {
-		s.t.Fatalf("%s of %s: %v %v", method, user, err, out.Err)
+		s.T.Fatalf("%s of %s: %v %v", method, user, err, out.Err)
 	}
 	for _, e := range slices.Concat(out.Events, out.Signals) {
 		if _, ok := e.Body.(*pb.MessageSent); ok {
@@ -241,15 +241,15 @@ func (s *seeing) say(user, method string, req proto.Message) proto.Message {
 		}
 		for _, hearer := range viewers {
 			if slices.Contains(e.Audience.Users, entity.UserNumber(1, hearer)) {
-				s.heard[hearer] += words(s.t, e.Body) + " "
+				s.heard[hearer] += markerWords(s.T, e.Body) + " "
 			}
 		}
 	}
 	return out.Reply
 }
 
-// words returns the words of the test that a message contains, at any depth.
-func words(t *testing.T, m proto.Message) string {
+// markerWords returns the words of the test that a message contains, at any depth.
+func markerWords(t *testing.T, m proto.Message) string {
 	raw, err := proto.Marshal(m)
 	if err != nil {
 		t.Fatal(err)
@@ -271,7 +271,7 @@ func words(t *testing.T, m proto.Message) string {
 }
 
 // ask makes a query as a user, about everything that exists.
-func (s *seeing) ask(m *entity.Method, user string) string {
+func (s *visibilityFixture) ask(m *entity.Method, user string) string {
 	var shown []string
 	for _, line := range s.files {
 		if line.words[0] != "asked" || line.words[1] != m.Name {
@@ -279,7 +279,7 @@ func (s *seeing) ask(m *entity.Method, user string) string {
 		}
 		req := m.New()
 		if err := prototext.Unmarshal([]byte(strings.Join(line.words[2:], " ")), req); err != nil {
-			s.t.Fatalf("%s.seen: %v", line.feature, err)
+			s.T.Fatalf("%s.seen: %v", line.feature, err)
 		}
 		shown = append(shown, s.askWith(m, user, req.ProtoReflect()))
 	}
@@ -289,7 +289,7 @@ func (s *seeing) ask(m *entity.Method, user string) string {
 	return strings.Join(slices.Compact(strings.Fields(strings.Join(shown, " "))), " ")
 }
 
-func (s *seeing) askWith(m *entity.Method, user string, req protoreflect.Message) string {
+func (s *visibilityFixture) askWith(m *entity.Method, user string, req protoreflect.Message) string {
 	fields := req.Descriptor().Fields()
 	for name, value := range map[protoreflect.Name]any{
 		"conversation_id": s.id, "seq": cmp.Or(s.sent[m.Feature], s.seqs[0]), "limit": uint32(50), "since": uint64(1), "until": uint64(1 << 60), "people": true,
@@ -311,30 +311,30 @@ func (s *seeing) askWith(m *entity.Method, user string, req protoreflect.Message
 	}
 	out, err := s.Call(call)
 	if err != nil || out.Panic != "" {
-		s.t.Fatalf("%s of %s: %v %s", m.Name, user, err, out.Panic)
+		s.T.Fatalf("%s of %s: %v %s", m.Name, user, err, out.Panic)
 	}
 	if out.Err != nil {
 		return refusal
 	}
-	return words(s.t, out.Reply)
+	return markerWords(s.T, out.Reply)
 }
 
 // recover returns what a device receives that was away from the beginning.
-func (s *seeing) recover(user string) string {
+func (s *visibilityFixture) recover(user string) string {
 	pol, _ := policy.Profile("dev")
 	ref := entity.Conversation(1, s.id)
-	if s.reg.Position(s.Rows(), ref, caller(1, user), &pol, 1).Err != nil {
+	if s.Registry.Position(s.Rows(), ref, caller(1, user), &pol, 1).Err != nil {
 		return refusal
 	}
 	all := &pb.HistoryResponse{}
-	for _, e := range s.reg.Replay(s.Rows(), ref, caller(1, user), &pol, 0, 1000).Events {
+	for _, e := range s.Registry.Replay(s.Rows(), ref, caller(1, user), &pol, 0, 1000).Events {
 		all.Events = append(all.Events, e.Wire())
 	}
-	return words(s.t, all)
+	return markerWords(s.T, all)
 }
 
-// copy returns the words in the copy of somebody's data.
-func (s *seeing) copy(user string) string {
+// export returns the words in the copy of somebody's data.
+func (s *visibilityFixture) export(user string) string {
 	var out bytes.Buffer
 	err := export.Archive{Who: caller(1, user), Language: "en", Source: func(look func(v *entity.View)) error {
 		if out := s.WithView(caller(1, user), look); out.Err != nil {
@@ -346,41 +346,41 @@ func (s *seeing) copy(user string) string {
 		return refusal
 	}
 	if err != nil {
-		s.t.Fatalf("the copy for %s: %v", user, err)
+		s.T.Fatalf("the copy for %s: %v", user, err)
 	}
 	files, err := zip.NewReader(bytes.NewReader(out.Bytes()), int64(out.Len()))
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	var all []byte
 	for _, file := range files.File {
 		r, err := file.Open()
 		if err != nil {
-			s.t.Fatal(err)
+			s.T.Fatal(err)
 		}
 		content, err := io.ReadAll(r)
 		if err != nil {
-			s.t.Fatal(err)
+			s.T.Fatal(err)
 		}
 		if strings.HasSuffix(file.Name, ".json") { // The pages also have words of their own.
 			all = append(all, content...)
 		}
 	}
-	return words(s.t, &pb.Text{Text: string(all)})
+	return markerWords(s.T, &pb.Text{Text: string(all)})
 }
 
 // compare checks what a person is shown: exactly what the table contains, and nothing that
 // they did not receive when it happened.
-func (s *seeing) compare(what, user, got, want string) {
+func (s *visibilityFixture) compare(what, user, got, want string) {
 	if got != want {
-		s.t.Errorf("%s shows %s %q, want %q", what, user, got, want)
+		s.T.Errorf("%s shows %s %q, want %q", what, user, got, want)
 	}
 	for _, word := range strings.Fields(got) {
 		if open := what == "Groups.Get" || what == "Places.Get"; open && word == "renamed" {
 			continue // People who may join the conversation see its current name.
 		}
 		if word != refusal && word != "zoe" && !slices.Contains(strings.Fields(s.heard[user]), word) {
-			s.t.Errorf("%s shows %s %q, which happened when they were away", what, user, word)
+			s.T.Errorf("%s shows %s %q, which happened when they were away", what, user, word)
 		}
 	}
 }

@@ -14,71 +14,71 @@ import (
 
 const assistant = entity.AssistantPrefix + "ask"
 
-func (s *server) hire(profile string) {
+func (s *server) enableAssistant(profile string) {
 	pol, _ := policy.Profile(profile)
 	pol.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
 	s.Policy(pol)
 }
 
-// answer writes the first piece of an answer.
-func (s *server) answer(in, question uint64, text string, ending pb.Generated_Ending) {
-	s.t.Helper()
-	serverCalls[*pb.BeginAnswerResponse](s, entity.Caller{Tenant: 1}, &pb.BeginAnswerRequest{ConversationId: in, Question: question})
-	serverCalls[*pb.WriteAnswerResponse](s, entity.Caller{Tenant: 1}, &pb.WriteAnswerRequest{
+// writeAnswer writes the first piece of an answer.
+func (s *server) writeAnswer(in, question uint64, text string, ending pb.Generated_Ending) {
+	s.T.Helper()
+	doAsServer[*pb.BeginAnswerResponse](s, entity.Caller{Tenant: 1}, &pb.BeginAnswerRequest{ConversationId: in, Question: question})
+	doAsServer[*pb.WriteAnswerResponse](s, entity.Caller{Tenant: 1}, &pb.WriteAnswerRequest{
 		ConversationId: in, Question: question, Attempt: 1, Text: text, Ending: ending, Receipt: &pb.AnswerReceipt{Model: "small"},
 	})
 }
 
-func mentioning(id string) *pb.Content {
+func mentionOf(id string) *pb.Content {
 	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "@", Entities: []*pb.TextEntity{{Type: "mention", Length: 1, Value: id}}}}}
 }
 
-// verified returns a copy of the store for Verify.
-func (s *server) verified(conversation uint64) recounted {
+// copyForVerify returns a copy of the store for Verify.
+func (s *server) copyForVerify(conversation uint64) verifyFixture {
 	rows := s.Rows().Clone()
 	rows.Commit([]entity.Write{entity.TenantRow("acme", 1, 0), entity.RevisionRow(1_000_000, entity.CommitMeta{At: time.Now()})})
-	return recounted{s.t, rows, s.reg, entity.Conversation(1, conversation)}
+	return verifyFixture{s.T, rows, s.Registry, entity.Conversation(1, conversation)}
 }
 
-func (s *server) keys() map[string][]byte {
+func (s *server) rowsByKey() map[string][]byte {
 	all := map[string][]byte{}
 	if err := s.Rows().Scan(nil, nil, false, func(key, val []byte) bool {
 		all[string(key)] = val
 		return true
 	}); err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	return all
 }
 
-func TestATalkWithAnAssistantGoesWithThePersonAlsoWhereMessagesStay(t *testing.T) {
+func TestAssistants_ChatIsErasedEvenIfMessagesAreKept(t *testing.T) {
 	s, me := newServer(t), caller(1, ann)
-	s.hire("kaliu")
-	talk := do[*pb.OpenDirectResponse](s, me, "Directs.Open", &pb.OpenDirectRequest{UserId: assistant}).ConversationId
+	s.enableAssistant("kaliu")
+	conversationID := do[*pb.OpenDirectResponse](s, me, "Directs.Open", &pb.OpenDirectRequest{UserId: assistant}).ConversationId
 	for _, ending := range []pb.Generated_Ending{pb.Generated_COMPLETE, 0} {
-		s.answer(talk, s.send(me, talk, "a secret"), strings.Repeat("a secret", 2000), ending)
+		s.writeAnswer(conversationID, s.Send(me, conversationID, "a secret"), strings.Repeat("a secret", 2000), ending)
 	}
-	serverCalls[*pb.EraseAccountResponse](s, me, &pb.EraseAccountRequest{})
-	for key, val := range s.keys() {
+	doAsServer[*pb.EraseAccountResponse](s, me, &pb.EraseAccountRequest{})
+	for key, val := range s.rowsByKey() {
 		if strings.Contains(string(val), "a secret") {
-			table, _ := s.reg.TableOf([]byte(key))
+			table, _ := s.Registry.TableOf([]byte(key))
 			t.Fatalf("a row of the table %s still has the talk", table)
 		}
 	}
 }
 
-func TestVerifyFindsEachMissingRowOfAnAnswer(t *testing.T) {
+func TestAssistants_VerifyFindsMissingAnswerRows(t *testing.T) {
 	s, me := newServer(t), caller(1, ann)
-	s.hire("dev")
-	talk := do[*pb.OpenDirectResponse](s, me, "Directs.Open", &pb.OpenDirectRequest{UserId: assistant}).ConversationId
-	s.answer(talk, s.send(me, talk, "why?"), strings.Repeat("because ", 150), 0)
-	if got := s.verified(talk).verify(); got != "" {
+	s.enableAssistant("dev")
+	conversationID := do[*pb.OpenDirectResponse](s, me, "Directs.Open", &pb.OpenDirectRequest{UserId: assistant}).ConversationId
+	s.writeAnswer(conversationID, s.Send(me, conversationID, "why?"), strings.Repeat("because ", 150), 0)
+	if got := s.copyForVerify(conversationID).verify(); got != "" {
 		t.Fatalf("Verify = %s, want nothing", got)
 	}
 	removed := 0
-	for key := range s.keys() {
-		if table, _ := s.reg.TableOf([]byte(key)); table == "OpenAnswer" || table == "AnswerPart" {
-			r := s.verified(talk)
+	for key := range s.rowsByKey() {
+		if table, _ := s.Registry.TableOf([]byte(key)); table == "OpenAnswer" || table == "AnswerPart" {
+			r := s.copyForVerify(conversationID)
 			if r.rows.Commit([]entity.Write{{Key: []byte(key)}}); !strings.Contains(r.verify(), "answer") {
 				t.Errorf("Verify = %q without a row of the table %s", r.verify(), table)
 			}
@@ -90,19 +90,19 @@ func TestVerifyFindsEachMissingRowOfAnAnswer(t *testing.T) {
 	}
 }
 
-func TestAGroupWaitsForAtMost32AnswersAndKeepsNothingOfThemWhenTheyExpire(t *testing.T) {
+func TestAssistants_PendingAnswersAreLimitedAndExpire(t *testing.T) {
 	s, owner := newServer(t), caller(1, ann)
-	s.hire("dev")
-	team := s.openGroup(owner)
+	s.enableAssistant("dev")
+	team := s.CreateGroup(owner)
 	do[*pb.InviteResponse](s, owner, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: []string{assistant}})
 	do[*pb.SetAutoDeleteResponse](s, owner, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 86400})
 	for i := range 32 {
 		who := caller(1, fmt.Sprint("user", i/4))
 		do[*pb.JoinResponse](s, who, "Groups.Join", &pb.JoinRequest{ConversationId: team})
-		seq := do[*pb.SendResponse](s, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentioning(assistant)}).Seq
-		s.answer(team, seq, strings.Repeat("a secret", 16<<10), 0)
+		seq := do[*pb.SendResponse](s, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentionOf(assistant)}).Seq
+		s.writeAnswer(team, seq, strings.Repeat("a secret", 16<<10), 0)
 	}
-	if _, refused := s.try(owner, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentioning(assistant)}); refused == nil || refused.Code != entity.TooLarge {
+	if _, refused := s.Try(owner, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentionOf(assistant)}); refused == nil || refused.Code != entity.TooLarge {
 		t.Errorf("the 33rd question gets %v, want too_large", refused)
 	}
 	for range 2 { // The answers that have failed meanwhile stay for a day, too.
@@ -110,25 +110,25 @@ func TestAGroupWaitsForAtMost32AnswersAndKeepsNothingOfThemWhenTheyExpire(t *tes
 			t.Fatal(err)
 		}
 	}
-	for key, val := range s.keys() {
-		if table, _ := s.reg.TableOf([]byte(key)); strings.Contains(string(val), "a secret") || strings.Contains(table, "Answer") {
+	for key, val := range s.rowsByKey() {
+		if table, _ := s.Registry.TableOf([]byte(key)); strings.Contains(string(val), "a secret") || strings.Contains(table, "Answer") {
 			t.Fatalf("a row of the table %s has stayed", table)
 		}
 	}
 }
 
-func TestAPersonHasAtMost20GrantsAnd16OpenQuestions(t *testing.T) {
+func TestAssistants_GrantsAndOpenQuestionsAreLimited(t *testing.T) {
 	s, me := newServer(t), caller(1, ann)
-	s.hire("dev")
+	s.enableAssistant("dev")
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "assistants", Version: 1})
 	for n := uint64(1); n <= 21; n++ {
-		_, refused := s.try(me, "Assistants.Grant", &pb.GrantRequest{Assistant: assistant, Scope: pb.Grant_CONVERSATION, ConversationId: n, Seconds: 3600})
+		_, refused := s.Try(me, "Assistants.Grant", &pb.GrantRequest{Assistant: assistant, Scope: pb.Grant_CONVERSATION, ConversationId: n, Seconds: 3600})
 		if (refused != nil) != (n > 20) {
 			t.Errorf("grant %d gets %v", n, refused)
 		}
 	}
 	admit := func() pb.Generated_Ending {
-		return serverCalls[*pb.AdmitQuestionResponse](s, me, &pb.AdmitQuestionRequest{Assistant: assistant}).Refusal
+		return doAsServer[*pb.AdmitQuestionResponse](s, me, &pb.AdmitQuestionRequest{Assistant: assistant}).Refusal
 	}
 	for n := 1; n <= 17; n++ {
 		if got := admit(); (got == pb.Generated_BUSY) != (n > 16) {
@@ -143,17 +143,17 @@ func TestAPersonHasAtMost20GrantsAnd16OpenQuestions(t *testing.T) {
 	}
 }
 
-func TestInAGroupTheAnswersToAnErasedPersonGoWithTheirMessagesOrKeepTheirReceipts(t *testing.T) {
+func TestAssistants_GroupAnswersFollowErasurePolicy(t *testing.T) {
 	for profile, stays := range map[string]bool{"dev": false, "kaliu": true} {
 		s, owner, asker := newServer(t), caller(1, ann), caller(1, "bob")
-		s.hire(profile)
-		team := s.openGroup(owner)
+		s.enableAssistant(profile)
+		team := s.CreateGroup(owner)
 		do[*pb.InviteResponse](s, owner, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: []string{assistant}})
 		do[*pb.JoinResponse](s, asker, "Groups.Join", &pb.JoinRequest{ConversationId: team})
 		ask := func(who entity.Caller) *pb.AnswerReceiptRequest {
-			seq := do[*pb.SendResponse](s, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentioning(assistant)}).Seq
-			serverCalls[*pb.BeginAnswerResponse](s, entity.Caller{Tenant: 1}, &pb.BeginAnswerRequest{ConversationId: team, Question: seq})
-			serverCalls[*pb.WriteAnswerResponse](s, entity.Caller{Tenant: 1}, &pb.WriteAnswerRequest{
+			seq := do[*pb.SendResponse](s, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentionOf(assistant)}).Seq
+			doAsServer[*pb.BeginAnswerResponse](s, entity.Caller{Tenant: 1}, &pb.BeginAnswerRequest{ConversationId: team, Question: seq})
+			doAsServer[*pb.WriteAnswerResponse](s, entity.Caller{Tenant: 1}, &pb.WriteAnswerRequest{
 				ConversationId: team, Question: seq, Attempt: 1, Text: "Yes", Ending: pb.Generated_COMPLETE,
 				Receipt: &pb.AnswerReceipt{Fields: []pb.AnswerReceipt_Field{pb.AnswerReceipt_QUESTION}},
 			})
@@ -163,9 +163,9 @@ func TestInAGroupTheAnswersToAnErasedPersonGoWithTheirMessagesOrKeepTheirReceipt
 		for range 25 { // More than one Step revokes.
 			answers[ask(asker)] = stays
 		}
-		serverCalls[*pb.EraseAccountResponse](s, asker, &pb.EraseAccountRequest{})
+		doAsServer[*pb.EraseAccountResponse](s, asker, &pb.EraseAccountRequest{})
 		for req, want := range answers {
-			reply, refused := s.try(owner, "Assistants.Receipt", req)
+			reply, refused := s.Try(owner, "Assistants.Receipt", req)
 			if (refused == nil) != want || want && len(reply.(*pb.AnswerReceipt).Fields) == 0 {
 				t.Fatalf("%s: the receipt of message %d is %v, %v; want it to stay: %v", profile, req.Seq, reply, refused, want)
 			}
@@ -173,22 +173,22 @@ func TestInAGroupTheAnswersToAnErasedPersonGoWithTheirMessagesOrKeepTheirReceipt
 	}
 }
 
-func TestAnAnswerDoesNotStayLongerThanItsQuestionWasMeantTo(t *testing.T) {
+func TestAssistants_AnswerExpiresWithQuestion(t *testing.T) {
 	const day = 86400
 	for _, c := range []struct {
 		asked, answered uint32 // the timer then
 		kept            bool
 	}{{day, 0, false}, {day, 2 * day, false}, {day, day, true}, {2 * day, day, true}, {0, day, true}} {
 		s, owner := newServer(t), caller(1, ann)
-		s.hire("dev")
-		team := s.openGroup(owner)
+		s.enableAssistant("dev")
+		team := s.CreateGroup(owner)
 		do[*pb.InviteResponse](s, owner, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: []string{assistant}})
 		do[*pb.SetAutoDeleteResponse](s, owner, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: c.asked})
-		question := do[*pb.SendResponse](s, owner, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentioning(assistant)}).Seq
+		question := do[*pb.SendResponse](s, owner, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: mentionOf(assistant)}).Seq
 		do[*pb.SetAutoDeleteResponse](s, owner, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: c.answered})
-		s.answer(team, question, "your secret", pb.Generated_COMPLETE)
+		s.writeAnswer(team, question, "your secret", pb.Generated_COMPLETE)
 		kept := false
-		for _, val := range s.keys() {
+		for _, val := range s.rowsByKey() {
 			kept = kept || strings.Contains(string(val), "your secret")
 		}
 		if kept != c.kept {
@@ -197,20 +197,20 @@ func TestAnAnswerDoesNotStayLongerThanItsQuestionWasMeantTo(t *testing.T) {
 	}
 }
 
-func TestADirectChatAcquaintsForWhatMayLeaveFromOtherPlaces(t *testing.T) {
-	d := newDiscussion(t, 2)
+func TestAssistants_DirectChatCountsAsAcquaintanceForEgress(t *testing.T) {
+	d := newTribeFixture(t, 2)
 	reader, author := d.people[0], d.people[1]
 	do[*pb.SetPrivacyResponse](d.server, author, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SHOW_TO_ASSISTANT, Audience: pb.Audience_ACQUAINTED})
-	req := &pb.OriginalRequest{ConversationId: d.tribe, Seq: d.send(author, d.tribe, "canary")}
+	req := &pb.OriginalRequest{ConversationId: d.tribe, Seq: d.Send(author, d.tribe, "canary")}
 	leaves := func() bool {
-		call, _ := d.reg.NewInternalCall(reader, req)
+		call, _ := d.Registry.NewInternalCall(reader, req)
 		out, _ := d.Call(call)
 		return out.Err == nil
 	}
 	chat := do[*pb.OpenDirectResponse](d.server, reader, "Directs.Open", &pb.OpenDirectRequest{UserId: author.User}).ConversationId
-	d.send(reader, chat, "hello")
+	d.Send(reader, chat, "hello")
 	unanswered := leaves()
-	if d.send(author, chat, "hi"); unanswered || !leaves() {
+	if d.Send(author, chat, "hi"); unanswered || !leaves() {
 		t.Errorf("the post leaves = %v before its author has answered in a chat, and %v afterwards", unanswered, leaves())
 	}
 }

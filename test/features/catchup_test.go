@@ -10,8 +10,8 @@ import (
 	"kith/actors/pb"
 )
 
-func (p *pocket) missed(who string, conversation uint64, request string, args ...any) (resp *pb.MissedResponse, said []string) {
-	p.t.Helper()
+func (p *pushFixture) missed(who string, conversation uint64, request string, args ...any) (resp *pb.MissedResponse, said []string) {
+	p.T.Helper()
 	resp = p.run(who, "Catchup.Missed", "conversation_id: %d %s", conversation, fmt.Sprintf(request, args...)).(*pb.MissedResponse)
 	for _, h := range resp.Highlights {
 		said = append(said, fmt.Sprint(h.Quote.Text, h.Reasons))
@@ -19,8 +19,8 @@ func (p *pocket) missed(who string, conversation uint64, request string, args ..
 	return resp, said
 }
 
-func TestAFloodHidesNoMentionAndNobodyFillsTheHighlights(t *testing.T) {
-	p := newPocket(t)
+func TestCatchup_FloodHidesNoMentionOrHighlight(t *testing.T) {
+	p := newPushFixture(t)
 	p.say("ann", p.group, "@bob the key")
 	for i := range 600 {
 		if p.say("cat", p.group, fmt.Sprintf("who is number %d?", i)); i == 200 {
@@ -33,8 +33,8 @@ func TestAFloodHidesNoMentionAndNobodyFillsTheHighlights(t *testing.T) {
 	}
 }
 
-func TestLongMessagesEndTheStretchEarlier(t *testing.T) {
-	p := newPocket(t)
+func TestCatchup_LongMessagesShortenRange(t *testing.T) {
+	p := newPushFixture(t)
 	for range 200 {
 		p.say("ann", p.group, strings.Repeat("長", 4000))
 	}
@@ -43,10 +43,10 @@ func TestLongMessagesEndTheStretchEarlier(t *testing.T) {
 	}
 }
 
-func TestAQuestionInADirectIsAnsweredByWriting(t *testing.T) {
-	p := newPocket(t)
+func TestCatchup_ReplyAnswersDirectQuestion(t *testing.T) {
+	p := newPushFixture(t)
 	p.say("ann", p.direct, "old")
-	p.after(time.Hour)
+	p.WaitAndSettle(time.Hour)
 	since := p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "are you coming?"}}`, p.direct).(*pb.SendResponse).At
 	p.say("bob", p.direct, "yes")
 	p.say("ann", p.direct, "with the dog?")
@@ -55,9 +55,9 @@ func TestAQuestionInADirectIsAnsweredByWriting(t *testing.T) {
 	}
 }
 
-func TestWhatWasMissedInATribeIsOnlyWhatThePersonMayRead(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestCatchup_TribeSummaryRespectsVisibility(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-02T10:00" ends: "2026-01-02T11:00"`, tribe)
 	var narrowed uint64
 	for range 2 {

@@ -13,15 +13,15 @@ import (
 	"kith/actors/sim"
 )
 
-// A readership is a channel of alice with some subscribers.
-type readership struct {
+// A channelFixture is a channel of alice with some subscribers.
+type channelFixture struct {
 	*server
 	id          uint64
 	subscribers []entity.Caller
 }
 
-func newReadership(t *testing.T) *readership {
-	r := &readership{server: newServer(t)}
+func newChannelFixture(t *testing.T) *channelFixture {
+	r := &channelFixture{server: newServer(t)}
 	req := &pb.CreateChannelRequest{Name: "news", Public: true}
 	r.id = do[*pb.CreateChannelResponse](r.server, caller(1, "alice"), "Channels.Create", req).ConversationId
 	for i := range 5 {
@@ -33,8 +33,8 @@ func newReadership(t *testing.T) *readership {
 }
 
 // views requests the number of views of posts.
-func (r *readership) views(seqs ...uint64) map[uint64]uint32 {
-	r.t.Helper()
+func (r *channelFixture) views(seqs ...uint64) map[uint64]uint32 {
+	r.T.Helper()
 	reply := do[*pb.ViewsResponse](r.server, caller(1, "alice"), "Channels.Views", &pb.ViewsRequest{ConversationId: r.id, Seqs: seqs})
 	got := map[uint64]uint32{}
 	for _, p := range reply.Posts {
@@ -43,10 +43,10 @@ func (r *readership) views(seqs ...uint64) map[uint64]uint32 {
 	return got
 }
 
-// watch lets subscribers view up to random posts, and compares the counts with how far each
+// viewRandomly lets subscribers view up to random posts, and compares the counts with how far each
 // subscriber has viewed.
-func (r *readership) watch(posts []uint64, rounds int) {
-	r.t.Helper()
+func (r *channelFixture) viewRandomly(posts []uint64, rounds int) {
+	r.T.Helper()
 	rng := rand.New(rand.NewPCG(1, 1))
 	seen := make([]uint64, len(r.subscribers))
 	for round := range rounds {
@@ -67,35 +67,35 @@ func (r *readership) watch(posts []uint64, rounds int) {
 				}
 			}
 			if got[seq] != want {
-				r.t.Fatalf("round %d: post %d has %d views, want %d; they have viewed up to %v", round, seq, got[seq], want, seen)
+				r.T.Fatalf("round %d: post %d has %d views, want %d; they have viewed up to %v", round, seq, got[seq], want, seen)
 			}
 		}
 	}
 }
 
-func TestEachPostIsViewedOnceByEach(t *testing.T) {
-	r := newReadership(t)
+func TestChannels_CountsOneViewPerSubscriber(t *testing.T) {
+	r := newChannelFixture(t)
 	var posts []uint64
 	for i := range 700 { // More than two ranges of 256.
-		posts = append(posts, r.send(caller(1, "alice"), r.id, fmt.Sprint(i)))
+		posts = append(posts, r.Send(caller(1, "alice"), r.id, fmt.Sprint(i)))
 	}
-	r.watch(posts, 60)
-	if found := r.damaged(nil); found != "" {
+	r.viewRandomly(posts, 60)
+	if found := r.verifyDamaged(nil); found != "" {
 		t.Errorf("the recount says\n%s", found)
 	}
 }
 
-// TestViewsAreCountedInALongLog has posts on both sides of the borders of every level, in a
+// TestChannels_CountsViewsInLongLog has posts on both sides of the borders of every level, in a
 // log whose other events were deleted long ago.
-func TestViewsAreCountedInALongLog(t *testing.T) {
-	young := newReadership(t)
-	post := young.send(caller(1, "alice"), young.id, "hello")
+func TestChannels_CountsViewsInLongLog(t *testing.T) {
+	young := newChannelFixture(t)
+	post := young.Send(caller(1, "alice"), young.id, "hello")
 	ref := entity.Conversation(1, young.id)
 	val, ok, err := young.Rows().Get(rowKey(ref, logTable, entity.Key{}.U64(post)))
 	if err != nil || !ok {
 		t.Fatal("there is no post", err)
 	}
-	old := &readership{server: newServer(t), id: young.id, subscribers: young.subscribers}
+	old := &channelFixture{server: newServer(t), id: young.id, subscribers: young.subscribers}
 	var posts []uint64
 	for _, border := range []uint64{256, 512, 1 << 16, 1<<16 + 256, 1 << 17, 1<<24 + 1<<16} {
 		posts = append(posts, border-1, border, border+1)
@@ -112,8 +112,8 @@ func TestViewsAreCountedInALongLog(t *testing.T) {
 		writes = append(writes, entity.Write{Key: rowKey(ref, logTable, entity.Key{}.U64(seq)), Val: val})
 	}
 	old.Rows().Commit(writes)
-	old.requests = young.requests
-	old.watch(posts, 200)
+	old.Requests = young.Requests
+	old.viewRandomly(posts, 200)
 }
 
 const (
@@ -129,26 +129,26 @@ func wideKey(ref entity.Ref, table byte, k entity.Key) []byte {
 	return append(append(key, table), k...)
 }
 
-// damaged damages a copy of the rows and returns what a recount finds.
-func (r *readership) damaged(damage func(rows *sim.Model, ref entity.Ref)) string {
-	r.t.Helper()
+// verifyDamaged damages a copy of the rows and returns what a recount finds.
+func (r *channelFixture) verifyDamaged(damage func(rows *sim.Model, ref entity.Ref)) string {
+	r.T.Helper()
 	rows := r.Rows().Clone()
 	rows.Commit([]entity.Write{entity.TenantRow("acme", 1, 0), entity.RevisionRow(1_000_000, entity.CommitMeta{At: time.Now()})})
 	if damage != nil {
 		damage(rows, entity.Conversation(1, r.id))
 	}
 	var found []string
-	if _, err := r.reg.Verify(rows, func(p entity.Problem) { found = append(found, p.String()) }, nil); err != nil {
-		r.t.Fatal(err)
+	if _, err := r.Registry.Verify(rows, func(p entity.Problem) { found = append(found, p.String()) }, nil); err != nil {
+		r.T.Fatal(err)
 	}
 	return strings.Join(found, "\n")
 }
 
-func TestWhatDoesNotCountInAChannelIsReported(t *testing.T) {
-	r := newReadership(t)
+func TestChannels_VerifyReportsWrongCounts(t *testing.T) {
+	r := newChannelFixture(t)
 	var posts []uint64
 	for i := range 300 {
-		posts = append(posts, r.send(caller(1, "alice"), r.id, fmt.Sprint(i)))
+		posts = append(posts, r.Send(caller(1, "alice"), r.id, fmt.Sprint(i)))
 	}
 	first, last := posts[0], posts[len(posts)-1]
 	do[*pb.ViewResponse](r.server, r.subscribers[0], "Channels.View", &pb.ViewRequest{ConversationId: r.id, Seq: last})
@@ -188,22 +188,22 @@ func TestWhatDoesNotCountInAChannelIsReported(t *testing.T) {
 		}, "the user 7 is an admin and was never a member"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if found := r.damaged(c.damage); !strings.Contains(found, c.want) {
+			if found := r.verifyDamaged(c.damage); !strings.Contains(found, c.want) {
 				t.Errorf("found\n%s\nwant %q", found, c.want)
 			}
 		})
 	}
-	if found := r.damaged(nil); found != "" {
+	if found := r.verifyDamaged(nil); found != "" {
 		t.Errorf("before any damage:\n%s", found)
 	}
 }
 
 // Otherwise a channel with one subscriber would be a read receipt that nobody can turn off.
-func TestWhoShowsNoReceiptsIsNotCountedAsAViewer(t *testing.T) {
+func TestChannels_ViewerWithoutReceiptsIsNotCounted(t *testing.T) {
 	for _, how := range []string{"nothing", "receipts off", "discreet", "a block"} {
 		s := newServer(t)
-		ann, bob := s.signUp("ann"), s.signUp("bob")
-		s.send(ann, s.openDirect(ann, bob), "hello")
+		ann, bob := s.SignUp("ann"), s.SignUp("bob")
+		s.Send(ann, s.OpenDirect(ann, bob), "hello")
 		id := do[*pb.CreateChannelResponse](s, bob, "Channels.Create", &pb.CreateChannelRequest{Name: "news"}).ConversationId
 		do[*pb.InviteResponse](s, bob, "Groups.Invite", &pb.InviteRequest{ConversationId: id, UserIds: []string{"ann"}})
 		switch how {
@@ -212,9 +212,9 @@ func TestWhoShowsNoReceiptsIsNotCountedAsAViewer(t *testing.T) {
 		case "discreet":
 			do[*pb.SetDiscreetResponse](s, ann, "Modes.SetDiscreet", &pb.SetDiscreetRequest{ConversationId: id, On: true})
 		case "a block":
-			s.block(ann, bob)
+			s.Block(ann, bob)
 		}
-		seq := s.send(bob, id, "are you there?")
+		seq := s.Send(bob, id, "are you there?")
 		do[*pb.ViewResponse](s, ann, "Channels.View", &pb.ViewRequest{ConversationId: id, Seq: seq})
 		got := do[*pb.ViewsResponse](s, bob, "Channels.Views", &pb.ViewsRequest{ConversationId: id, Seqs: []uint64{seq}}).Posts[0].Views
 		if (got == 1) != (how == "nothing") {

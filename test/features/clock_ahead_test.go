@@ -14,17 +14,17 @@ const wrongBy = 20 * 24 * time.Hour
 
 // correctClock sets back a clock that was ahead.
 func (s *server) correctClock(by time.Duration) {
-	s.t.Helper()
+	s.T.Helper()
 	s.moveTime(-by)
 	if err := s.Recall(); err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 }
 
-func TestNoGrantOutlivesAClockThatWasAhead(t *testing.T) {
+func TestClock_GrantDoesNotOutliveCorrection(t *testing.T) {
 	for _, ahead := range []time.Duration{wrongBy, 365 * 24 * time.Hour} {
 		s, me := newServer(t), caller(1, ann)
-		s.hire("dev")
+		s.enableAssistant("dev")
 		do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "assistants", Version: 1})
 		grant := func() {
 			do[*pb.GrantResponse](s, me, "Assistants.Grant", &pb.GrantRequest{Assistant: entity.AssistantPrefix + "ask", Scope: pb.Grant_TAGS, Seconds: 3600})
@@ -46,11 +46,11 @@ func TestNoGrantOutlivesAClockThatWasAhead(t *testing.T) {
 	}
 }
 
-func TestAReminderThatAWrongClockHasFiredComesAtItsTime(t *testing.T) {
+func TestClock_EarlyReminderFiresAgainOnTime(t *testing.T) {
 	s, me := newServer(t), caller(1, ann)
-	group := s.openGroup(me)
+	group := s.CreateGroup(me)
 	for _, in := range []time.Duration{time.Hour, 48 * time.Hour} {
-		do[*pb.SetReminderResponse](s, me, "Reminders.Set", &pb.SetReminderRequest{ConversationId: group, Seq: s.send(me, group, "x"), At: s.Now().Add(in).UnixMilli()})
+		do[*pb.SetReminderResponse](s, me, "Reminders.Set", &pb.SetReminderRequest{ConversationId: group, Seq: s.Send(me, group, "x"), At: s.Now().Add(in).UnixMilli()})
 	}
 	want := func(when string, second bool) {
 		if all := do[*pb.ListRemindersResponse](s, me, "Reminders.List", &pb.ListRemindersRequest{}).Reminders; len(all) != 2 || !all[0].Due || all[1].Due != second {
@@ -64,7 +64,7 @@ func TestAReminderThatAWrongClockHasFiredComesAtItsTime(t *testing.T) {
 	want("at its time", true)
 }
 
-func TestAGatheringThatAWrongClockHasEndedIsFoundAgain(t *testing.T) {
+func TestClock_MeetupEndedEarlyIsListedAgain(t *testing.T) {
 	s, me := newServer(t), caller(1, ann)
 	tribe := do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "Paddlers", Visibility: pb.Conversation_PUBLIC}).ConversationId
 	in := func(d time.Duration) string { return s.Now().UTC().Add(d).Format("2006-01-02T15:04") }
@@ -72,7 +72,7 @@ func TestAGatheringThatAWrongClockHasEndedIsFoundAgain(t *testing.T) {
 		ConversationId: tribe, Title: "Regatta", Zone: "UTC", Starts: in(72 * time.Hour), Ends: in(73 * time.Hour), Readers: &pb.Readers{Kind: pb.Readers_PUBLIC},
 	})
 	found := func() bool {
-		reply, _ := s.try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "regatta", Kind: pb.Discovered_GATHERING})
+		reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "regatta", Kind: pb.Discovered_GATHERING})
 		return strings.Contains(fmt.Sprint(reply), "Regatta")
 	}
 	before := found()

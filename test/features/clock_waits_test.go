@@ -9,25 +9,25 @@ import (
 	"kith/actors/policy"
 )
 
-const protectingWait = 24 * time.Hour
+const safetyDelay = 24 * time.Hour
 
 func (s *server) moveTime(by time.Duration) {
-	s.t.Helper()
+	s.T.Helper()
 	if err := s.Advance(by); err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 }
 
 func (s *server) isErased(c entity.Caller) bool {
-	return s.callInside(c, "Accounts.Erasure", &pb.ErasureRequest{}).Reply.(*pb.ErasureResponse).ErasedAt != 0
+	return s.CallInternal(c, "Accounts.Erasure", &pb.ErasureRequest{}).Reply.(*pb.ErasureResponse).ErasedAt != 0
 }
 
 // beginWaits returns a server on which ann has asked for a copy and for the end of the account.
 func beginWaits(t *testing.T, ahead time.Duration) (*server, entity.Caller) {
 	s, ann := newServer(t), caller(1, "ann")
 	pol, _ := policy.Profile("dev")
-	policy.KeyOf("account_delete_delay").Set(&pol, protectingWait)
-	policy.KeyOf("export_delay").Set(&pol, protectingWait)
+	policy.KeyOf("account_delete_delay").Set(&pol, safetyDelay)
+	policy.KeyOf("export_delay").Set(&pol, safetyDelay)
 	s.Policy(pol)
 	s.Ahead = ahead
 	do[*pb.ExportResponse](s, ann, "Accounts.Export", &pb.ExportRequest{})
@@ -37,40 +37,40 @@ func beginWaits(t *testing.T, ahead time.Duration) (*server, entity.Caller) {
 
 // wantWaits checks that a copy takes one more wait, and that the account ends within two.
 func (s *server) wantWaits(ann entity.Caller) {
-	s.t.Helper()
+	s.T.Helper()
 	from := do[*pb.ExportResponse](s, ann, "Accounts.Export", &pb.ExportRequest{}).Times.From
-	if left := time.UnixMilli(from).Sub(s.Now()); left.Round(time.Hour) != protectingWait {
-		s.t.Errorf("the copy is ready in %v, want %v", left, protectingWait)
+	if left := time.UnixMilli(from).Sub(s.Now()); left.Round(time.Hour) != safetyDelay {
+		s.T.Errorf("the copy is ready in %v, want %v", left, safetyDelay)
 	}
 	for range 2 {
-		s.moveTime(protectingWait + time.Minute)
+		s.moveTime(safetyDelay + time.Minute)
 	}
 	if !s.isErased(ann) {
-		s.t.Error("the account is still there after two waits")
+		s.T.Error("the account is still there after two waits")
 	}
 }
 
-func TestWaitsDoNotEndWhenTheTimeCatchesUp(t *testing.T) {
-	s, ann := beginWaits(t, 3*protectingWait)
+func TestClock_CatchingUpEndsNoWait(t *testing.T) {
+	s, ann := beginWaits(t, 3*safetyDelay)
 	s.Ahead = 0
-	s.moveTime(3 * protectingWait)
+	s.moveTime(3 * safetyDelay)
 	s.wantWaits(ann)
 }
 
-func TestWaitsEndThoughTheMachineWasFarAhead(t *testing.T) {
-	s, ann := beginWaits(t, 300*protectingWait)
+func TestClock_WaitsEndAfterClockWasAhead(t *testing.T) {
+	s, ann := beginWaits(t, 300*safetyDelay)
 	s.Ahead = 0
 	s.wantWaits(ann)
 }
 
-func TestWaitsEndAfterTheTimeWasSetBack(t *testing.T) {
+func TestClock_WaitsEndAfterSetback(t *testing.T) {
 	s, ann := beginWaits(t, 0)
-	s.moveTime(-300 * protectingWait)
-	s.callInside(ann, "Accounts.Erase", &pb.EraseAccountRequest{Due: true}) // The host recalls all timers.
+	s.moveTime(-300 * safetyDelay)
+	s.CallInternal(ann, "Accounts.Erase", &pb.EraseAccountRequest{Due: true}) // The host recalls all timers.
 	s.wantWaits(ann)
 }
 
-func TestASignOutEndsTokensWhateverTheClockDid(t *testing.T) {
+func TestClock_SignOutEndsTokensDespiteJumps(t *testing.T) {
 	others := &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}}
 	one := &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_DeviceId{DeviceId: "stolen"}}
 	ann, thief := caller(1, "ann"), caller(1, "ann")
@@ -88,7 +88,7 @@ func TestASignOutEndsTokensWhateverTheClockDid(t *testing.T) {
 				return &pb.ConnectDeviceRequest{IssuedAt: s.Now().Add(s.Ahead).Unix()}
 			}
 			connect := func() {
-				if err := s.callInside(thief, "Devices.Connect", token()).Err; err != nil {
+				if err := s.CallInternal(thief, "Devices.Connect", token()).Err; err != nil {
 					t.Fatalf("the time %s: a new token is refused: %v", name, err)
 				}
 				s.moveTime(time.Second)
@@ -97,7 +97,7 @@ func TestASignOutEndsTokensWhateverTheClockDid(t *testing.T) {
 			connect()
 			unused := token()
 			do[*pb.SignOutDeviceResponse](s, ann, "Devices.SignOut", req)
-			if s.callInside(thief, "Devices.Connect", unused).Err == nil {
+			if s.CallInternal(thief, "Devices.Connect", unused).Err == nil {
 				t.Errorf("the time %s: a token works after the sign-out %v", name, req)
 			}
 			s.moveTime(time.Second)
@@ -107,14 +107,14 @@ func TestASignOutEndsTokensWhateverTheClockDid(t *testing.T) {
 }
 
 // Both may have come back after the backup.
-func TestWaitsBeginAgainAfterARestore(t *testing.T) {
+func TestClock_RestoreRestartsWaits(t *testing.T) {
 	const month = 30 * 24 * time.Hour
 	leaving, ann := beginWaits(t, 0)
 	idle := newServer(t)
 	pol, _ := policy.Profile("dev")
 	policy.KeyOf("account_idle_kept").Set(&pol, month)
 	idle.Policy(pol)
-	idle.callInside(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
+	idle.CallInternal(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
 	idle.moveTime(month) // The warning.
 	for name, s := range map[string]*server{"leaving": leaving, "idle": idle} {
 		s.Restored = s.Now().Add(month).Unix()
@@ -126,11 +126,11 @@ func TestWaitsBeginAgainAfterARestore(t *testing.T) {
 	}
 }
 
-func TestAKeyEndsInTimeAfterTheTimeWasSetBack(t *testing.T) {
+func TestClock_KeyExpiresOnTimeAfterSetback(t *testing.T) {
 	const day = 24 * time.Hour
 	s, server := newServer(t), entity.Caller{Tenant: 1}
 	call := func(method string, req entity.Message) entity.Outcome {
-		out, err := s.Call(&entity.Call{Method: s.reg.ByName(method), To: entity.TenantRef(1), Caller: server, Req: req})
+		out, err := s.Call(&entity.Call{Method: s.Registry.ByName(method), To: entity.TenantRef(1), Caller: server, Req: req})
 		if err != nil || out.Err != nil {
 			t.Fatal(err, out.Err)
 		}

@@ -9,22 +9,22 @@ import (
 	"kith/actors/pb"
 )
 
-func (d *discussion) comments(reader entity.Caller, order pb.ListCommentsRequest_Order, cursor string) *pb.ListCommentsResponse {
+func (d *tribeFixture) comments(reader entity.Caller, order pb.ListCommentsRequest_Order, cursor string) *pb.ListCommentsResponse {
 	return do[*pb.ListCommentsResponse](d.server, reader, "Comments.List", &pb.ListCommentsRequest{ConversationId: d.tribe, Seq: d.post, Order: order, Cursor: cursor, Limit: 7})
 }
 
-func TestPagesOfCommentsStandStillWhileMoreAreWritten(t *testing.T) {
+func TestComments_PaginationIsStableDuringWrites(t *testing.T) {
 	for _, order := range []pb.ListCommentsRequest_Order{pb.ListCommentsRequest_LATEST, pb.ListCommentsRequest_OLDEST, pb.ListCommentsRequest_HOT} {
-		d := newDiscussion(t, 3)
+		d := newTribeFixture(t, 3)
 		var written, read []uint64
 		for range 30 {
-			written = append(written, d.send(d.people[1], d.thread, "well"))
+			written = append(written, d.Send(d.people[1], d.thread, "well"))
 		}
 		for page := d.comments(d.people[2], order, ""); ; page = d.comments(d.people[2], order, page.Cursor) {
 			for _, c := range page.Comments {
 				read = append(read, c.Seq)
 			}
-			if d.send(d.people[1], d.thread, "more"); page.Cursor == "" {
+			if d.Send(d.people[1], d.thread, "more"); page.Cursor == "" {
 				break
 			}
 		}
@@ -37,41 +37,41 @@ func TestPagesOfCommentsStandStillWhileMoreAreWritten(t *testing.T) {
 	}
 }
 
-func TestHoweverManyCommentsThereAreTheyGoWithTheirPost(t *testing.T) {
-	d := newDiscussion(t, 4)
-	d.limit("step_writes", 1000)
+func TestComments_AllAreDeletedWithPost(t *testing.T) {
+	d := newTribeFixture(t, 4)
+	d.SetLimit("step_writes", 1000)
 	for i := range 1500 {
-		req := &pb.SendRequest{ConversationId: d.thread, Content: say("canary")}
+		req := &pb.SendRequest{ConversationId: d.thread, Content: textContent("canary")}
 		if i%3 > 0 {
 			req.Reply = &pb.Reply{Seq: 2}
 		}
 		do[*pb.SendResponse](d.server, d.people[i%4], "Messages.Send", req)
 	}
 	do[*pb.RevokeResponse](d.server, d.people[0], "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: d.post})
-	d.after(time.Second)
-	if n := d.rowsWith("canary"); n > 0 {
+	d.WaitAndSettle(time.Second)
+	if n := d.CountRowsWith("canary"); n > 0 {
 		t.Errorf("%d rows still have a comment", n)
 	}
 }
 
-func TestAnErasedPersonsCommentsGoAlsoAfterTheyHaveLeft(t *testing.T) {
-	d := newDiscussion(t, 3)
+func TestComments_ErasedAfterAuthorHasLeft(t *testing.T) {
+	d := newTribeFixture(t, 3)
 	erased := d.people[1]
-	first := d.send(erased, d.thread, "canary")
-	do[*pb.SendResponse](d.server, d.people[2], "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: say("stays"), Reply: &pb.Reply{Seq: first}})
-	d.send(erased, d.thread, "canary")
+	first := d.Send(erased, d.thread, "canary")
+	do[*pb.SendResponse](d.server, d.people[2], "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: textContent("stays"), Reply: &pb.Reply{Seq: first}})
+	d.Send(erased, d.thread, "canary")
 	do[*pb.LeaveResponse](d.server, erased, "Groups.Leave", &pb.LeaveRequest{ConversationId: d.tribe})
-	d.deleteAccount(erased)
-	d.after(time.Second)
+	d.DeleteAccount(erased)
+	d.WaitAndSettle(time.Second)
 	page := d.comments(d.people[0], 0, "")
-	if d.rowsWith("canary") > 0 || page.Total != 1 || len(page.Comments) != 1 || page.Comments[0].By != "" || page.Comments[0].Replies != 1 {
-		t.Errorf("%d rows have their words, and the comments are %v; want only the place of the one that has a reply", d.rowsWith("canary"), page)
+	if d.CountRowsWith("canary") > 0 || page.Total != 1 || len(page.Comments) != 1 || page.Comments[0].By != "" || page.Comments[0].Replies != 1 {
+		t.Errorf("%d rows have their words, and the comments are %v; want only the place of the one that has a reply", d.CountRowsWith("canary"), page)
 	}
 }
 
-func TestAPageOfCommentsBeginsWhereALinkLeadsUnlessThatIsHidden(t *testing.T) {
-	p := newPocket(t)
-	tribe, post, thread := p.discussion()
+func TestComments_PageStartsAtLinkUnlessHidden(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, post, thread := p.createMutedThread()
 	first, second := p.say("bob", thread, "first"), p.say("bob", thread, "second")
 	reply := func(who string) uint64 {
 		return p.run(who, "Messages.Send", `conversation_id: %d content {text {text: "reply"}} reply {seq: %d}`, thread, second).(*pb.SendResponse).Seq
@@ -95,40 +95,40 @@ func TestAPageOfCommentsBeginsWhereALinkLeadsUnlessThatIsHidden(t *testing.T) {
 	begins(0, late, first)
 }
 
-func (d *discussion) closes(c entity.Caller, post uint64, closed bool) bool {
-	_, refused := d.try(c, "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: post, CommentsClosed: &closed})
+func (d *tribeFixture) setCommentsClosed(c entity.Caller, post uint64, closed bool) bool {
+	_, refused := d.Try(c, "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: post, CommentsClosed: &closed})
 	return refused == nil
 }
 
 // Each change is an event for the whole tribe, so whoever is banned must run out of them.
-func TestCommentsStayClosedAgainstTheAuthor(t *testing.T) {
-	d := newDiscussion(t, 2)
+func TestComments_AuthorCannotReopenAfterModerator(t *testing.T) {
+	d := newTribeFixture(t, 2)
 	ann, eve := d.people[0], d.people[1]
-	post := d.postFor(eve, say("hello"), pb.Readers_MEMBERS)
-	if !d.closes(eve, post, true) || !d.closes(eve, post, false) {
+	post := d.postFor(eve, textContent("hello"), pb.Readers_MEMBERS)
+	if !d.setCommentsClosed(eve, post, true) || !d.setCommentsClosed(eve, post, false) {
 		t.Error("the author cannot close and open the comments")
 	}
-	if !d.closes(eve, post, true) || !d.closes(ann, post, true) || !d.closes(eve, post, true) || d.closes(eve, post, false) {
+	if !d.setCommentsClosed(eve, post, true) || !d.setCommentsClosed(ann, post, true) || !d.setCommentsClosed(eve, post, true) || d.setCommentsClosed(eve, post, false) {
 		t.Error("the author opens what a moderator has closed")
 	}
-	if !d.closes(ann, post, false) || !d.closes(eve, post, true) || !d.closes(eve, post, false) {
+	if !d.setCommentsClosed(ann, post, false) || !d.setCommentsClosed(eve, post, true) || !d.setCommentsClosed(eve, post, false) {
 		t.Error("the author does not decide again after the moderator has opened them")
 	}
-	if d.ban(eve); !d.closes(eve, post, true) || d.closes(eve, post, false) {
+	if d.ban(eve); !d.setCommentsClosed(eve, post, true) || d.setCommentsClosed(eve, post, false) {
 		t.Error("a banned author cannot close the comments, or can open them")
 	}
 }
 
-func TestABlockHidesNoCommentFromTheOwnerOfAPage(t *testing.T) {
+func TestComments_BlockHidesNothingFromPageOwner(t *testing.T) {
 	s := newServer(t)
-	ann, eve := s.signUp("ann"), s.signUp("eve")
+	ann, eve := s.SignUp("ann"), s.SignUp("eve")
 	page := do[*pb.OpenPageResponse](s, ann, "Pages.Open", &pb.OpenPageRequest{}).ConversationId
-	post := s.send(ann, page, "hello")
+	post := s.Send(ann, page, "hello")
 	s.follow(eve, "ann")
 	do[*pb.AcceptFollowerResponse](s, ann, "Pages.Accept", &pb.AcceptFollowerRequest{UserId: "eve"})
 	thread := do[*pb.OpenThreadResponse](s, eve, "Comments.Open", &pb.OpenThreadRequest{ConversationId: page, Seq: post}).ConversationId
-	insult := s.send(eve, thread, "canary")
-	s.block(eve, ann)
+	insult := s.Send(eve, thread, "canary")
+	s.Block(eve, ann)
 	if list := do[*pb.ListCommentsResponse](s, ann, "Comments.List", &pb.ListCommentsRequest{ConversationId: page, Seq: post}); len(list.Comments) != 1 {
 		t.Errorf("the owner sees %v of what all their followers read", list)
 	}
@@ -136,16 +136,16 @@ func TestABlockHidesNoCommentFromTheOwnerOfAPage(t *testing.T) {
 }
 
 // The post asks its thread, and the comment its tribe, each before the other has changed.
-func TestACommentThatCrossesAWideningGetsNoMoreReaders(t *testing.T) {
-	d := newDiscussion(t, 3)
+func TestComments_RaceWithWiderAudienceAddsNoReaders(t *testing.T) {
+	d := newTribeFixture(t, 3)
 	ann, bob, eve := d.people[0], d.people[1], d.people[2]
-	d.post = d.postFor(ann, say("how are you?"), pb.Readers_CHOSEN, bob.User)
+	d.post = d.postFor(ann, textContent("how are you?"), pb.Readers_CHOSEN, bob.User)
 	thread := do[*pb.OpenThreadResponse](d.server, bob, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.post}).ConversationId
 	d.Queried = d.Rows().Clone()
-	d.send(bob, thread, "between us")
+	d.Send(bob, thread, "between us")
 	do[*pb.ChangePostResponse](d.server, ann, "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: d.post, Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}})
 	d.Queried = nil
-	d.send(bob, thread, "for all")
+	d.Send(bob, thread, "for all")
 	for who, want := range map[entity.Caller]int{ann: 2, bob: 2, eve: 1} {
 		if got := d.comments(who, pb.ListCommentsRequest_OLDEST, "").Comments; len(got) != want {
 			t.Errorf("%s reads %v, want %d comments", who.User, got, want)
@@ -153,30 +153,30 @@ func TestACommentThatCrossesAWideningGetsNoMoreReaders(t *testing.T) {
 	}
 }
 
-func TestABlockedModeratorDoesNotRewriteAComment(t *testing.T) {
-	d := newDiscussion(t, 3)
+func TestComments_BlockedModeratorCannotEdit(t *testing.T) {
+	d := newTribeFixture(t, 3)
 	ex, author := d.people[0], d.people[1]
-	thread := do[*pb.OpenThreadResponse](d.server, ex, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.send(author, d.tribe, "mine")}).ConversationId
-	seq := d.send(ex, thread, "before")
-	d.block(author, ex)
-	if _, err := d.try(ex, "Messages.Edit", &pb.EditRequest{ConversationId: thread, Seq: seq, Content: say("lies")}); err == nil {
+	thread := do[*pb.OpenThreadResponse](d.server, ex, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.Send(author, d.tribe, "mine")}).ConversationId
+	seq := d.Send(ex, thread, "before")
+	d.Block(author, ex)
+	if _, err := d.Try(ex, "Messages.Edit", &pb.EditRequest{ConversationId: thread, Seq: seq, Content: textContent("lies")}); err == nil {
 		t.Error("they have rewritten it")
 	}
 }
 
-func TestUnderAPostForFewAMinorReadsOnlyTheCommentsOfFriends(t *testing.T) {
-	s := withAges(t)
-	ann, _ := s.born("ann", adult)
-	eve, _ := s.born("eve", adult)
-	kim, _ := s.born("kim", "2011-06-15")
-	d := &discussion{server: s, people: []entity.Caller{ann, eve, kim}}
-	d.found("Paddlers")
+func TestComments_MinorReadsOnlyFriendsUnderRestrictedPost(t *testing.T) {
+	s := newServerWithAges(t)
+	ann, _ := s.declareAge("ann", adult)
+	eve, _ := s.declareAge("eve", adult)
+	kim, _ := s.declareAge("kim", "2011-06-15")
+	d := &tribeFixture{server: s, people: []entity.Caller{ann, eve, kim}}
+	d.createTribeWithPost("Paddlers")
 	do[*pb.AskFriendResponse](s, kim, "Friends.Ask", &pb.AskFriendRequest{UserId: "ann"})
 	do[*pb.AcceptFriendResponse](s, ann, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"})
-	d.post = d.postFor(ann, say("for the two of you"), pb.Readers_CHOSEN, "eve", "kim")
+	d.post = d.postFor(ann, textContent("for the two of you"), pb.Readers_CHOSEN, "eve", "kim")
 	d.thread = do[*pb.OpenThreadResponse](s, ann, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.post}).ConversationId
-	friends, own := s.send(ann, d.thread, "hello"), s.send(kim, d.thread, "hi")
-	do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: say("write to me"), Reply: &pb.Reply{Seq: own}})
+	friends, own := s.Send(ann, d.thread, "hello"), s.Send(kim, d.thread, "hi")
+	do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: textContent("write to me"), Reply: &pb.Reply{Seq: own}})
 
 	for _, role := range []pb.Role{pb.Role_MEMBER, pb.Role_ADMIN} { // Nobody is asked before they get a role.
 		do[*pb.SetRoleResponse](s, ann, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: "kim", Role: role})
@@ -195,15 +195,15 @@ func TestUnderAPostForFewAMinorReadsOnlyTheCommentsOfFriends(t *testing.T) {
 	}
 }
 
-func TestABlockedModeratorDeletesCommentsButWritesNone(t *testing.T) {
-	d := newDiscussion(t, 3)
+func TestComments_BlockedModeratorDeletesButCannotWrite(t *testing.T) {
+	d := newTribeFixture(t, 3)
 	ex, author, guest := d.people[0], d.people[1], d.people[2]
-	post := d.send(author, d.tribe, "mine")
+	post := d.Send(author, d.tribe, "mine")
 	thread := do[*pb.OpenThreadResponse](d.server, ex, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: post}).ConversationId
-	d.send(ex, thread, "before")
-	d.block(author, ex)
-	if _, err := d.try(ex, "Messages.Send", &pb.SendRequest{ConversationId: thread, Content: say("lies")}); err == nil {
+	d.Send(ex, thread, "before")
+	d.Block(author, ex)
+	if _, err := d.Try(ex, "Messages.Send", &pb.SendRequest{ConversationId: thread, Content: textContent("lies")}); err == nil {
 		t.Error("they have written a comment that the author of the post can neither see nor delete")
 	}
-	do[*pb.RevokeResponse](d.server, ex, "Messages.Revoke", &pb.RevokeRequest{ConversationId: thread, Seq: d.send(guest, thread, "spam")})
+	do[*pb.RevokeResponse](d.server, ex, "Messages.Revoke", &pb.RevokeRequest{ConversationId: thread, Seq: d.Send(guest, thread, "spam")})
 }

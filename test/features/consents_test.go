@@ -12,7 +12,7 @@ import (
 
 // A feature that imports data in several requests asks for the consent in each of them, and
 // deletes everything in the step in which the consent is withdrawn.
-func TestAConsentIsWithdrawnDuringAnImport(t *testing.T) {
+func TestConsents_WithdrawalDuringImport(t *testing.T) {
 	imported := entity.OneRow[pb.Profile]()
 	imports := entity.Feature{Name: "imports", Parts: []entity.Part{
 		entity.Before(func(tx *entity.Tx, _ *pb.ChangeProfileRequest) error {
@@ -32,11 +32,11 @@ func TestAConsentIsWithdrawnDuringAnImport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &server{Server: sim.NewServer(reg), t: t, reg: reg}
+	s := &server{Server: sim.NewServer(reg), T: t, Registry: reg}
 	alice := caller(1, "alice")
 	page := func() *entity.Error {
 		name := "bob"
-		_, refused := s.try(alice, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name})
+		_, refused := s.Try(alice, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name})
 		return refused
 	}
 	has := func() string {
@@ -59,11 +59,11 @@ func TestAConsentIsWithdrawnDuringAnImport(t *testing.T) {
 }
 
 // The ledger has a limit, which must not keep anybody from withdrawing.
-func TestAConsentCanAlwaysBeWithdrawn(t *testing.T) {
+func TestConsents_WithdrawalIgnoresLedgerLimit(t *testing.T) {
 	s := newServer(t)
 	alice := caller(1, "alice")
 	for n := 0; ; n++ {
-		_, refused := s.try(alice, "Consents.Give", &pb.GiveConsentRequest{Purpose: "contacts", Version: 1})
+		_, refused := s.Try(alice, "Consents.Give", &pb.GiveConsentRequest{Purpose: "contacts", Version: 1})
 		if refused != nil {
 			if refused.Code != entity.TooLarge || n < 100 {
 				t.Errorf("after %d times: %v", n, refused)

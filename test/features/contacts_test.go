@@ -12,18 +12,18 @@ import (
 	"kith/actors/policy"
 )
 
-// reads counts the rows that are looked up.
-type reads struct {
+// readCounter counts the rows that are looked up.
+type readCounter struct {
 	entity.Reader
 	rows int
 }
 
-func (r *reads) Get(key []byte) ([]byte, bool, error) {
+func (r *readCounter) Get(key []byte) ([]byte, bool, error) {
 	r.rows++
 	return r.Reader.Get(key)
 }
 
-func (r *reads) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (r *readCounter) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	r.rows++
 	return r.Reader.Scan(lower, upper, reverse, yield)
 }
@@ -31,7 +31,7 @@ func (r *reads) Scan(lower, upper []byte, reverse bool, yield func(key, val []by
 // Whoever does not want to be found, or has blocked somebody, cannot be told from a number that
 // nobody has: neither by the reply, nor by the work that it takes. Neighbouring rows are read at
 // once, so there are two more reads if there are none.
-func TestAHiddenNumberIsLikeOneThatNobodyHas(t *testing.T) {
+func TestContacts_HiddenNumberLooksUnregistered(t *testing.T) {
 	s := newServer(t)
 	pol, _ := policy.Profile("dev")
 	ann := caller(1, "ann")
@@ -49,7 +49,7 @@ func TestAHiddenNumberIsLikeOneThatNobodyHas(t *testing.T) {
 
 	turn := entity.Env{Now: time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC), Policy: &pol}
 	find := func(number uint64) (reply proto.Message, rows int) {
-		call, _ := s.reg.NewCall(s.reg.ByName("Contacts.Import"), ann, &pb.ImportContactsRequest{
+		call, _ := s.Registry.NewCall(s.Registry.ByName("Contacts.Import"), ann, &pb.ImportContactsRequest{
 			Contacts: []*pb.PhoneContact{{PhoneNumber: fmt.Sprint("+", number), FirstName: "x"}},
 		})
 		out, err := s.Call(call)
@@ -57,9 +57,9 @@ func TestAHiddenNumberIsLikeOneThatNobodyHas(t *testing.T) {
 			t.Fatal(err, out.Err)
 		}
 		sealed := out.Tells[0].Call.Req.(*pb.LookForNumbersRequest).Numbers[0]
-		rowsRead := &reads{Reader: s.Rows()}
-		found := s.reg.Query(rowsRead, &entity.Call{
-			Method: s.reg.ByName("Contacts.Find"), To: entity.Name(1, sealed), Caller: ann, Req: &pb.FindNumberRequest{Number: sealed},
+		rowsRead := &readCounter{Reader: s.Rows()}
+		found := s.Registry.Query(rowsRead, &entity.Call{
+			Method: s.Registry.ByName("Contacts.Find"), To: entity.Name(1, sealed), Caller: ann, Req: &pb.FindNumberRequest{Number: sealed},
 		}, turn)
 		return found.Reply, rowsRead.rows
 	}
@@ -76,17 +76,17 @@ func TestAHiddenNumberIsLikeOneThatNobodyHas(t *testing.T) {
 
 // signIn connects a device whose token has a phone number.
 func (s *server) signIn(c entity.Caller, number uint64) {
-	s.t.Helper()
+	s.T.Helper()
 	out, err := s.Call(&entity.Call{
-		Method: s.reg.ByName("Devices.Connect"), To: c.Ref(), Caller: c, Req: &pb.ConnectDeviceRequest{IssuedAt: 100, PhoneNumber: number},
+		Method: s.Registry.ByName("Devices.Connect"), To: c.Ref(), Caller: c, Req: &pb.ConnectDeviceRequest{IssuedAt: 100, PhoneNumber: number},
 	})
 	if err != nil || out.Err != nil {
-		s.t.Fatal(err, out.Err)
+		s.T.Fatal(err, out.Err)
 	}
 }
 
 // Somebody who tries numbers gets no further by importing and forgetting them again and again.
-func TestNumbersCannotBeTriedOneAfterTheOther(t *testing.T) {
+func TestContacts_NumbersCannotBeEnumerated(t *testing.T) {
 	s := newServer(t)
 	eve := caller(1, "eve")
 	s.signIn(eve, 4915100000000)
@@ -98,7 +98,7 @@ func TestNumbersCannotBeTriedOneAfterTheOther(t *testing.T) {
 			req.Contacts = append(req.Contacts, &pb.PhoneContact{PhoneNumber: fmt.Sprint("+", next), FirstName: "x"})
 			next++
 		}
-		if _, refused := s.try(eve, "Contacts.Import", req); refused != nil {
+		if _, refused := s.Try(eve, "Contacts.Import", req); refused != nil {
 			if refused.Code != entity.TooLarge {
 				t.Errorf("after %d numbers: %v", tried, refused)
 			}
@@ -112,26 +112,26 @@ func TestNumbersCannotBeTriedOneAfterTheOther(t *testing.T) {
 	}
 }
 
-func TestANameIsFoundAmongAThousandContacts(t *testing.T) {
+func TestContacts_FindsNameAmongThousand(t *testing.T) {
 	s := newServer(t)
-	ann := s.signUp("ann")
+	ann := s.SignUp("ann")
 	for i := range 1000 {
-		s.save(ann, s.signUp(fmt.Sprint("person", i)))
+		s.saveContact(ann, s.SignUp(fmt.Sprint("person", i)))
 	}
 	if page := do[*pb.SearchNamesResponse](s, ann, "Search.Names", &pb.SearchNamesRequest{Words: "nobody"}); page.Cursor == "" {
 		t.Error("there is no next page")
 	}
 }
 
-func TestANumberInAnAddressBookMakesAContactOnlyOnce(t *testing.T) {
-	s, kim, eve := posing(t)
-	grounds["imported contact"](s, kim, eve)
-	s.unmask(eve)
+func TestContacts_ImportedNumberCreatesContactOnce(t *testing.T) {
+	s, kim, eve := newFalseAgeServer(t)
+	accessGrants["imported contact"](s, kim, eve)
+	s.correctToAdult(eve)
 	do[*pb.DeleteAccountResponse](s, eve, "Accounts.Delete", &pb.DeleteAccountRequest{UserId: eve.User})
-	again := s.signUp("leo")
+	again := s.SignUp("leo")
 	s.signIn(again, bobsNumber)
 	do[*pb.SetPrivacyResponse](s, again, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FIND_BY_NUMBER, Audience: pb.Audience_EVERYBODY})
-	s.after(24 * time.Hour)
+	s.WaitAndSettle(24 * time.Hour)
 	s.signIn(kim, 15550000007) // This begins a search.
 	s.importBob(kim)
 	if got := do[*pb.ListContactsResponse](s, kim, "Contacts.List", &pb.ListContactsRequest{}).Contacts; len(got) != 0 {
@@ -139,9 +139,9 @@ func TestANumberInAnAddressBookMakesAContactOnlyOnce(t *testing.T) {
 	}
 }
 
-func TestAnAddressBookKeepsNoIDOfAContactWhoWasRemoved(t *testing.T) {
-	s, kim, eve := posing(t)
-	grounds["imported contact"](s, kim, eve)
+func TestContacts_AddressBookForgetsRemovedContact(t *testing.T) {
+	s, kim, eve := newFalseAgeServer(t)
+	accessGrants["imported contact"](s, kim, eve)
 	do[*pb.RemoveContactResponse](s, kim, "Contacts.Remove", &pb.RemoveContactRequest{UserId: eve.User})
 	s.WithView(kim, func(v *entity.View) {
 		for _, row := range entity.TableBy[pb.ImportedContactKey]().Scan(v, nil) {

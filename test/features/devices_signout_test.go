@@ -12,57 +12,57 @@ import (
 	"kith/actors/policy"
 )
 
-// A badge is a token of a device, issued in a certain second.
-type badge struct {
+// A deviceToken is a token of a device, issued in a certain second.
+type deviceToken struct {
 	device string
 	issued int64
 }
 
-// signingOut contains the devices of one user, and a simple model of which tokens are valid.
-type signingOut struct {
+// signOutFixture contains the devices of one user, and a simple model of which tokens are valid.
+type signOutFixture struct {
 	*server
-	now  int64
-	outs []out
+	now      int64
+	signOuts []signOut
 }
 
-// An out is one sign-out: of a device, or of all devices except one.
-type out struct {
+// An signOut is one sign-out: of a device, or of all devices except one.
+type signOut struct {
 	at           int64
 	device, kept string
 }
 
-func (o out) covers(b badge) bool {
+func (o signOut) covers(b deviceToken) bool {
 	return b.issued <= o.at && (b.device == o.device || o.device == "" && b.device != o.kept)
 }
 
 // call makes a call from a device. It takes one second.
-func (s *signingOut) call(device, method string, req proto.Message) *entity.Error {
-	s.t.Helper()
+func (s *signOutFixture) call(device, method string, req proto.Message) *entity.Error {
+	s.T.Helper()
 	s.now++
 	ann := caller(1, "ann")
 	ann.Device = device
-	got, err := s.Call(&entity.Call{Method: s.reg.ByName(method), To: ann.Ref(), Caller: ann, Req: req})
+	got, err := s.Call(&entity.Call{Method: s.Registry.ByName(method), To: ann.Ref(), Caller: ann, Req: req})
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	return got.Err
 }
 
-func (s *signingOut) connect(b badge) *entity.Error {
+func (s *signOutFixture) connect(b deviceToken) *entity.Error {
 	return s.call(b.device, "Devices.Connect", &pb.ConnectDeviceRequest{IssuedAt: b.issued})
 }
 
 // Many devices are signed out and return, more than the server stores individually. Old tokens
 // are never accepted, and devices that were not signed out stay signed in.
-func TestTokensOfBeforeASigningOutAreDead(t *testing.T) {
-	s := &signingOut{server: newServer(t), now: 1_767_225_600}
+func TestDevices_SignOutInvalidatesOlderTokens(t *testing.T) {
+	s := &signOutFixture{server: newServer(t), now: 1_767_225_600}
 	pol, _ := policy.Profile("bench")
 	s.Policy(pol)
 	random := rand.New(rand.NewPCG(1, 2))
-	var all []badge
+	var all []deviceToken
 	for range 3000 {
 		device := fmt.Sprint("device", random.IntN(200))
-		fresh := badge{device, s.now + 1}
+		fresh := deviceToken{device, s.now + 1}
 		if err := s.connect(fresh); err != nil {
 			t.Fatalf("a new token of %s: %v", device, err)
 		}
@@ -72,31 +72,31 @@ func TestTokensOfBeforeASigningOutAreDead(t *testing.T) {
 			if err := s.call(device, "Devices.SignOut", &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}}); err != nil {
 				t.Fatal(err)
 			}
-			s.outs = append(s.outs, out{at: s.now, kept: device})
+			s.signOuts = append(s.signOuts, signOut{at: s.now, kept: device})
 		case random.IntN(3) == 0:
 			other := all[random.IntN(len(all))].device
 			if err := s.call(device, "Devices.SignOut", &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_DeviceId{DeviceId: other}}); err == nil {
-				s.outs = append(s.outs, out{at: s.now, device: other})
+				s.signOuts = append(s.signOuts, signOut{at: s.now, device: other})
 			}
 		}
-		s.try(all[max(0, len(all)-1-random.IntN(300))])
+		s.tryOldToken(all[max(0, len(all)-1-random.IntN(300))])
 	}
 }
 
-// try connects with an old token.
-func (s *signingOut) try(b badge) {
-	s.t.Helper()
+// tryOldToken connects with an old token.
+func (s *signOutFixture) tryOldToken(b deviceToken) {
+	s.T.Helper()
 	const remembered = 64
 	dead := false
-	for _, o := range s.outs {
+	for _, o := range s.signOuts {
 		dead = dead || o.covers(b)
 	}
-	forgotten := len(s.outs) > remembered && b.issued <= s.outs[len(s.outs)-remembered-1].at
+	forgotten := len(s.signOuts) > remembered && b.issued <= s.signOuts[len(s.signOuts)-remembered-1].at
 	err := s.connect(b)
 	switch {
 	case dead && err == nil:
-		s.t.Fatalf("%+v is invalid, but was accepted", b)
+		s.T.Fatalf("%+v is invalid, but was accepted", b)
 	case !dead && err != nil && !forgotten:
-		s.t.Fatalf("%+v is valid, but was refused: %v", b, err)
+		s.T.Fatalf("%+v is valid, but was refused: %v", b, err)
 	}
 }

@@ -11,19 +11,19 @@ import (
 	"kith/actors/policy"
 )
 
-// groups creates groups that alice owns.
-func (s *server) groups(alice entity.Caller, n int) []uint64 {
-	s.t.Helper()
+// createGroups creates groups that alice owns.
+func (s *server) createGroups(alice entity.Caller, n int) []uint64 {
+	s.T.Helper()
 	var all []uint64
 	for range n {
-		all = append(all, s.openGroup(alice))
+		all = append(all, s.CreateGroup(alice))
 	}
 	return all
 }
 
-// lists reads a list of dialogs page by page.
-func (s *server) lists(who entity.Caller, req *pb.ListDialogsRequest) (all []*pb.DialogItem, pages int) {
-	s.t.Helper()
+// listAllDialogs reads a list of dialogs page by page.
+func (s *server) listAllDialogs(who entity.Caller, req *pb.ListDialogsRequest) (all []*pb.DialogItem, pages int) {
+	s.T.Helper()
 	for {
 		resp := do[*pb.ListDialogsResponse](s, who, "Dialogs.List", req)
 		all, pages = append(all, resp.Dialogs...), pages+1
@@ -33,9 +33,9 @@ func (s *server) lists(who entity.Caller, req *pb.ListDialogsRequest) (all []*pb
 	}
 }
 
-// syncs reads a sync page by page, and returns the token for the next one.
-func (s *server) syncs(who entity.Caller, token string, req *pb.SyncRequest) (all []*pb.SyncedDialog, next string, pages int) {
-	s.t.Helper()
+// syncAll reads a sync page by page, and returns the token for the next one.
+func (s *server) syncAll(who entity.Caller, token string, req *pb.SyncRequest) (all []*pb.SyncedDialog, next string, pages int) {
+	s.T.Helper()
 	req.Token = token
 	for {
 		resp := do[*pb.SyncResponse](s, who, "Dialogs.Sync", req)
@@ -46,18 +46,18 @@ func (s *server) syncs(who entity.Caller, token string, req *pb.SyncRequest) (al
 	}
 }
 
-func TestAListOfManyDialogsIsWholeAndInOrder(t *testing.T) {
+func TestDialogs_LongListIsCompleteAndOrdered(t *testing.T) {
 	s := newServer(t)
 	alice := caller(1, "alice")
-	all := s.groups(alice, 450)
+	all := s.createGroups(alice, 450)
 	for i, id := range all {
 		if i%3 == 0 {
-			s.send(alice, id, "hello")
+			s.Send(alice, id, "hello")
 		}
 	}
 	check := func(name string, parts int, req *pb.ListDialogsRequest) {
 		t.Helper()
-		got, _ := s.lists(alice, req)
+		got, _ := s.listAllDialogs(alice, req)
 		seen, turns := map[uint64]bool{}, 0
 		for i, item := range got {
 			if seen[item.ConversationId] {
@@ -86,40 +86,40 @@ func TestAListOfManyDialogsIsWholeAndInOrder(t *testing.T) {
 	check("few reads", 1, &pb.ListDialogsRequest{})
 }
 
-func TestASyncOfManyDialogsTellsEachOnce(t *testing.T) {
+func TestDialogs_SyncReturnsEachOnce(t *testing.T) {
 	s := newServer(t)
 	alice := caller(1, "alice")
-	all := s.groups(alice, 1100)
+	all := s.createGroups(alice, 1100)
 	pol, _ := policy.Profile("dev")
 	entity.QueryAsks.Set(&pol, 200)
 	entity.StepReads.Set(&pol, 2000)
 	s.Policy(pol)
-	got, token, pages := s.syncs(alice, "", &pb.SyncRequest{})
+	got, token, pages := s.syncAll(alice, "", &pb.SyncRequest{})
 	if len(got) != len(all) || pages < 11 {
 		t.Errorf("the first sync has %d dialogs in %d pages, want %d in 11", len(got), pages, len(all))
 	}
 	for _, i := range []int{3, 700, 1099} {
-		s.send(alice, all[i], "hello")
+		s.Send(alice, all[i], "hello")
 	}
-	got, token, _ = s.syncs(alice, token, &pb.SyncRequest{})
+	got, token, _ = s.syncAll(alice, token, &pb.SyncRequest{})
 	if len(got) != 3 || len(got[0].Events) != 1 || got[0].Reset_ {
 		t.Errorf("after three messages: %v", got)
 	}
-	if got, _, _ = s.syncs(alice, token, &pb.SyncRequest{}); len(got) != 0 {
+	if got, _, _ = s.syncAll(alice, token, &pb.SyncRequest{}); len(got) != 0 {
 		t.Errorf("nothing has changed, and the sync has %v", got)
 	}
 }
 
-// TestAPageOfASyncFitsAFrame fills every dialog with as much data as possible.
-func TestAPageOfASyncFitsAFrame(t *testing.T) {
+// TestDialogs_SyncPageFitsFrame fills every dialog with as much data as possible.
+func TestDialogs_SyncPageFitsFrame(t *testing.T) {
 	s := newServer(t)
 	alice := caller(1, "alice")
-	all := s.groups(alice, 4)
-	_, token, _ := s.syncs(alice, "", &pb.SyncRequest{})
+	all := s.createGroups(alice, 4)
+	_, token, _ := s.syncAll(alice, "", &pb.SyncRequest{})
 	text := strings.Repeat("x", 4000)
 	for _, id := range all {
 		for range 30 {
-			s.send(alice, id, text)
+			s.Send(alice, id, text)
 		}
 		do[*pb.SetDraftResponse](s, alice, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: id, Text: text})
 	}
@@ -141,15 +141,15 @@ func TestAPageOfASyncFitsAFrame(t *testing.T) {
 	}
 }
 
-// TestADeviceHearsWhatWasDeletedElsewhere deletes messages more often than the server stores
+// TestDialogs_SyncReportsDeletionsOnOtherDevices deletes messages more often than the server stores
 // individually.
-func TestADeviceHearsWhatWasDeletedElsewhere(t *testing.T) {
+func TestDialogs_SyncReportsDeletionsOnOtherDevices(t *testing.T) {
 	s := newServer(t)
 	alice := caller(1, "alice")
-	id := s.openGroup(alice)
+	id := s.CreateGroup(alice)
 	var seqs []uint64
 	for i := range 100 {
-		seqs = append(seqs, s.send(alice, id, fmt.Sprint(i)))
+		seqs = append(seqs, s.Send(alice, id, fmt.Sprint(i)))
 	}
 	hide := func(n int) {
 		for _, seq := range seqs[:n] {
@@ -157,59 +157,59 @@ func TestADeviceHearsWhatWasDeletedElsewhere(t *testing.T) {
 		}
 		seqs = seqs[n:]
 	}
-	_, token, _ := s.syncs(alice, "", &pb.SyncRequest{})
+	_, token, _ := s.syncAll(alice, "", &pb.SyncRequest{})
 	hide(5)
-	got, next, _ := s.syncs(alice, token, &pb.SyncRequest{})
+	got, next, _ := s.syncAll(alice, token, &pb.SyncRequest{})
 	if len(got) != 1 || len(got[0].Hidden) != 5 || got[0].Reset_ {
 		t.Fatalf("after five: %v", got)
 	}
 	hide(63)
-	if got, _, _ = s.syncs(alice, next, &pb.SyncRequest{}); len(got) != 1 || len(got[0].Hidden) != 63 || got[0].Reset_ {
+	if got, _, _ = s.syncAll(alice, next, &pb.SyncRequest{}); len(got) != 1 || len(got[0].Hidden) != 63 || got[0].Reset_ {
 		t.Errorf("after 63 more: %v", got)
 	}
-	if got, _, _ = s.syncs(alice, token, &pb.SyncRequest{}); len(got) != 1 || !got[0].Reset_ {
+	if got, _, _ = s.syncAll(alice, token, &pb.SyncRequest{}); len(got) != 1 || !got[0].Reset_ {
 		t.Errorf("from before all of them, of which some are forgotten: %v", got)
 	}
 }
 
-func TestASyncTellsOfARequestThatIsAcceptedAfterItsMessagesHaveExpired(t *testing.T) {
+func TestDialogs_SyncReportsRequestAcceptedAfterExpiry(t *testing.T) {
 	s := newServer(t)
 	ann, dan := caller(1, "ann"), caller(1, "dan")
 	id := do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: "dan"}).ConversationId
 	do[*pb.SetAutoDeleteResponse](s, ann, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: id, Seconds: 24 * 3600})
-	seq := s.send(ann, id, "hello")
+	seq := s.Send(ann, id, "hello")
 	if err := s.Advance(48 * time.Hour); err != nil {
 		t.Fatal(err)
 	}
-	_, token, _ := s.syncs(ann, "", &pb.SyncRequest{})
+	_, token, _ := s.syncAll(ann, "", &pb.SyncRequest{})
 	do[*pb.AcceptDirectResponse](s, dan, "Directs.Accept", &pb.AcceptDirectRequest{ConversationId: id})
-	if got, _, _ := s.syncs(ann, token, &pb.SyncRequest{}); len(got) != 1 || got[0].Dialog.State.PeerRead != seq {
+	if got, _, _ := s.syncAll(ann, token, &pb.SyncRequest{}); len(got) != 1 || got[0].Dialog.State.PeerRead != seq {
 		t.Errorf("the sync has %v, want peer_read %d, as in the list", got, seq)
 	}
 }
 
-func TestASyncSaysWhereADialogIsInTheList(t *testing.T) {
+func TestDialogs_SyncReportsListPosition(t *testing.T) {
 	s := newServer(t)
 	alice := caller(1, "alice")
-	team := s.openGroup(alice)
+	team := s.CreateGroup(alice)
 	for range 2 {
-		if got, _, _ := s.syncs(alice, "", &pb.SyncRequest{}); got[0].Dialog.At != s.dialogs(alice)[0].At {
+		if got, _, _ := s.syncAll(alice, "", &pb.SyncRequest{}); got[0].Dialog.At != s.dialogs(alice)[0].At {
 			t.Errorf("at = %d, want %d as in the list", got[0].Dialog.At, s.dialogs(alice)[0].At)
 		}
-		s.after(time.Hour)
-		s.send(alice, team, "hello")
+		s.WaitAndSettle(time.Hour)
+		s.Send(alice, team, "hello")
 	}
 }
 
-func TestASyncDoesNotSkipWhatItCouldNotRead(t *testing.T) {
+func TestDialogs_SyncSkipsNothingAfterReadError(t *testing.T) {
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
-	ab := s.openDirect(alice, bob)
+	ab := s.OpenDirect(alice, bob)
 	token := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{}).Token
-	s.send(bob, ab, "hello")
+	s.Send(bob, ab, "hello")
 	pol, _ := policy.Profile("dev")
-	call, _ := s.reg.NewCall(s.reg.ByName("Dialogs.Sync"), alice, &pb.SyncRequest{Token: token})
-	out := s.reg.Query(hiccup{s.Rows(), entity.Conversation(1, ab)}, call, entity.Env{Now: s.Now(), Policy: &pol, Incarnation: 1})
+	call, _ := s.Registry.NewCall(s.Registry.ByName("Dialogs.Sync"), alice, &pb.SyncRequest{Token: token})
+	out := s.Registry.Query(failingReader{s.Rows(), entity.Conversation(1, ab)}, call, entity.Env{Now: s.Now(), Policy: &pol, Incarnation: 1})
 	first, _ := out.Reply.(*pb.SyncResponse)
 	next := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{Token: first.GetToken()})
 	if len(first.GetDialogs())+len(next.Dialogs) == 0 {
@@ -218,16 +218,16 @@ func TestASyncDoesNotSkipWhatItCouldNotRead(t *testing.T) {
 }
 
 // On a quiet server the number of commits after a request would tell whether its receiver has blocked the caller.
-func TestNoClientCanCountCommits(t *testing.T) {
+func TestDialogs_SyncTokenHidesCommitCount(t *testing.T) {
 	s := newServer(t)
 	alice := caller(1, "alice")
-	s.openDirect(alice, caller(1, "bob"))
+	s.OpenDirect(alice, caller(1, "bob"))
 	sync := func(who entity.Caller, token string) *pb.SyncResponse {
 		return do[*pb.SyncResponse](s, who, "Dialogs.Sync", &pb.SyncRequest{Token: token})
 	}
 	first := sync(alice, "").Token
 	second := sync(alice, first)
-	if second.Reset_ || alike(first, second.Token) {
+	if second.Reset_ || similar(first, second.Token) {
 		t.Errorf("without a commit between them the tokens are %s and %s, with reset %v", first, second.Token, second.Reset_)
 	}
 	if !sync(caller(1, "bob"), first).Reset_ {
@@ -235,9 +235,9 @@ func TestNoClientCanCountCommits(t *testing.T) {
 	}
 	pol, _ := policy.Profile("dev")
 	epoch := func() string {
-		return s.reg.Position(s.Rows(), entity.Conversation(1, s.openGroup(alice)), alice, &pol, 1<<60).Epoch
+		return s.Registry.Position(s.Rows(), entity.Conversation(1, s.CreateGroup(alice)), alice, &pol, 1<<60).Epoch
 	}
-	if a, b := epoch(), epoch(); alike(a, b) {
+	if a, b := epoch(), epoch(); similar(a, b) {
 		t.Errorf("two groups, one made after the other, have the epochs %s and %s", a, b)
 	}
 	s.WithView(alice, func(v *entity.View) {
@@ -249,8 +249,8 @@ func TestNoClientCanCountCommits(t *testing.T) {
 	})
 }
 
-// alike reports whether a third of the characters of two texts are the same.
-func alike(a, b string) bool {
+// similar reports whether a third of the characters of two texts are the same.
+func similar(a, b string) bool {
 	same := 0
 	for i := range min(len(a), len(b)) {
 		if a[i] == b[i] {
@@ -261,9 +261,9 @@ func alike(a, b string) bool {
 }
 
 // A device that does not know it would wait for events that only subscribers get.
-func TestASyncSaysThatAConversationHasBecomeLarge(t *testing.T) {
+func TestDialogs_SyncReportsLargeConversation(t *testing.T) {
 	for _, create := range []func(*server, entity.Caller) uint64{
-		(*server).openGroup,
+		(*server).CreateGroup,
 		func(s *server, c entity.Caller) uint64 {
 			return do[*pb.CreateChannelResponse](s, c, "Channels.Create", &pb.CreateChannelRequest{Name: "news", Public: true}).ConversationId
 		},
@@ -273,9 +273,9 @@ func TestASyncSaysThatAConversationHasBecomeLarge(t *testing.T) {
 		for i := range 499 {
 			do[*pb.JoinResponse](s, caller(1, fmt.Sprint("member", i)), "Groups.Join", join)
 		}
-		_, token, _ := s.syncs(alice, "", &pb.SyncRequest{})
+		_, token, _ := s.syncAll(alice, "", &pb.SyncRequest{})
 		do[*pb.JoinResponse](s, caller(1, "last"), "Groups.Join", join)
-		if got, _, _ := s.syncs(alice, token, &pb.SyncRequest{}); len(got) != 1 || !got[0].Dialog.Info.Large {
+		if got, _, _ := s.syncAll(alice, token, &pb.SyncRequest{}); len(got) != 1 || !got[0].Dialog.Info.Large {
 			t.Errorf("the sync has %v, want a large conversation", got)
 		}
 	}

@@ -13,26 +13,26 @@ import (
 	"kith/actors/policy"
 )
 
-// A tally counts how often rows are looked up, however many are found.
-type tally struct {
+// A lookupCounter counts how often rows are looked up, however many are found.
+type lookupCounter struct {
 	entity.Reader
-	looks int
+	lookups int
 }
 
-func (r *tally) Get(key []byte) ([]byte, bool, error) {
-	r.looks++
+func (r *lookupCounter) Get(key []byte) ([]byte, bool, error) {
+	r.lookups++
 	return r.Reader.Get(key)
 }
 
-func (r *tally) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
-	r.looks++
+func (r *lookupCounter) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+	r.lookups++
 	return r.Reader.Scan(lower, upper, reverse, yield)
 }
 
 // For each direct conversation, a list looks up its rows, the end of its log and, if their key
 // is before the viewer's, the other member. It does so only once, although it orders all
 // dialogs before it shows one.
-func TestAListLooksAtADirectOnce(t *testing.T) {
+func TestDialogs_ListReadsDirectChatOnce(t *testing.T) {
 	const dialogs, looksEach = 40, 3
 	s := newServer(t)
 	ann := caller(1, "ann")
@@ -40,30 +40,30 @@ func TestAListLooksAtADirectOnce(t *testing.T) {
 		friend := caller(1, fmt.Sprint("friend", i))
 		id := do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: friend.User}).ConversationId
 		for range 3 {
-			do[*pb.SendResponse](s, friend, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: say("hello")})
+			do[*pb.SendResponse](s, friend, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: textContent("hello")})
 		}
 	}
-	call, refused := s.reg.NewCall(s.reg.ByName("Dialogs.List"), ann, &pb.ListDialogsRequest{Totals: true})
+	call, refused := s.Registry.NewCall(s.Registry.ByName("Dialogs.List"), ann, &pb.ListDialogsRequest{Totals: true})
 	if refused != nil {
 		t.Fatal(refused)
 	}
 	pol, _ := policy.Profile("dev")
-	rows := tally{Reader: s.Rows()}
-	out := s.reg.Query(&rows, call, entity.Env{Now: time.Now(), Policy: &pol})
+	rows := lookupCounter{Reader: s.Rows()}
+	out := s.Registry.Query(&rows, call, entity.Env{Now: time.Now(), Policy: &pol})
 	if list, ok := out.Reply.(*pb.ListDialogsResponse); !ok || len(list.Dialogs) != dialogs || list.Totals.Unread != 3*dialogs {
 		t.Fatalf("the list is %v (%v), want %d dialogs with three unread messages each", out.Reply, out.Err, dialogs)
 	}
-	if most := looksEach*dialogs + 10; rows.looks > most {
-		t.Errorf("a list of %d dialogs looks for rows %d times, want %d at most", dialogs, rows.looks, most)
+	if most := looksEach*dialogs + 10; rows.lookups > most {
+		t.Errorf("a list of %d dialogs looks for rows %d times, want %d at most", dialogs, rows.lookups, most)
 	}
 }
 
 // The profiles of the people in a page are requested within the limits of one call, and all
 // pages together contain everybody.
-func TestPagesNameEverybodyWithinTheirBounds(t *testing.T) {
+func TestDialogs_PagesIncludeAllProfilesWithinLimits(t *testing.T) {
 	const dialogs = 120
 	s := newServer(t)
-	s.limit("max_requests_per_day", dialogs)
+	s.SetLimit("max_requests_per_day", dialogs)
 	ann := caller(1, "ann")
 	for i := range dialogs {
 		do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: fmt.Sprint("friend", i)})
@@ -71,11 +71,11 @@ func TestPagesNameEverybodyWithinTheirBounds(t *testing.T) {
 	pol, _ := policy.Profile("dev")
 	policy.KeyOf("query_asks").Set(&pol, 200) // The minimum.
 	ask := func(method string, req entity.Message) proto.Message {
-		call, refused := s.reg.NewCall(s.reg.ByName(method), ann, req)
+		call, refused := s.Registry.NewCall(s.Registry.ByName(method), ann, req)
 		if refused != nil {
 			t.Fatal(refused)
 		}
-		out := s.reg.Query(s.Rows(), call, entity.Env{Now: time.Now(), Policy: &pol})
+		out := s.Registry.Query(s.Rows(), call, entity.Env{Now: time.Now(), Policy: &pol})
 		if out.Err != nil {
 			t.Fatalf("%s: %v", method, out.Err)
 		}
@@ -84,7 +84,7 @@ func TestPagesNameEverybodyWithinTheirBounds(t *testing.T) {
 	listed, synced, again := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for list := (&pb.ListDialogsRequest{People: true}); ; {
 		page := ask("Dialogs.List", list).(*pb.ListDialogsResponse)
-		name(listed, page.People)
+		collectUserIDs(listed, page.People)
 		if list.Cursor = page.Cursor; list.Cursor == "" {
 			break
 		}
@@ -93,14 +93,14 @@ func TestPagesNameEverybodyWithinTheirBounds(t *testing.T) {
 	all := func(named map[string]bool) {
 		for more := true; more; {
 			page := ask("Dialogs.Sync", sync).(*pb.SyncResponse)
-			name(named, page.People)
+			collectUserIDs(named, page.People)
 			sync.Token, more = page.Token, page.More
 		}
 	}
 	all(synced)
 	for i := range dialogs { // Now each conversation is also asked whether it has changed.
 		friend := caller(1, fmt.Sprint("friend", i))
-		s.send(friend, do[*pb.OpenDirectResponse](s, friend, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"}).ConversationId, "hello")
+		s.Send(friend, do[*pb.OpenDirectResponse](s, friend, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"}).ConversationId, "hello")
 	}
 	all(again)
 	if want := dialogs + 1; len(listed) != want || len(synced) != want || len(again) != want {
@@ -108,31 +108,31 @@ func TestPagesNameEverybodyWithinTheirBounds(t *testing.T) {
 	}
 }
 
-func name(all map[string]bool, people []*pb.PersonItem) {
+func collectUserIDs(all map[string]bool, people []*pb.PersonItem) {
 	for _, p := range people {
 		all[p.UserId] = true
 	}
 }
 
-func TestADialogKeepsItsPlaceWhenItsLastMessageExpires(t *testing.T) {
+func TestDialogs_OrderSurvivesExpiryOfLastMessage(t *testing.T) {
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
-	ab := s.openDirect(alice, bob)
-	s.after(time.Hour)
-	s.send(bob, ab, "stays")
+	ab := s.OpenDirect(alice, bob)
+	s.WaitAndSettle(time.Hour)
+	s.Send(bob, ab, "stays")
 	do[*pb.SetAutoDeleteResponse](s, alice, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: ab, Seconds: 60})
-	s.send(bob, ab, "goes")
-	s.after(time.Hour)
+	s.Send(bob, ab, "goes")
+	s.WaitAndSettle(time.Hour)
 	if got := do[*pb.ListDialogsResponse](s, alice, "Dialogs.List", &pb.ListDialogsRequest{}).Dialogs[0]; got.At < got.State.Last.At {
 		t.Errorf("the dialog is at %d, want at least its last message's %d", got.At, got.State.Last.At)
 	}
 }
 
-func TestADraftIsNoLargerThanAMessage(t *testing.T) {
+func TestDialogs_DraftHasMessageSizeLimit(t *testing.T) {
 	s := newServer(t)
 	alice := caller(1, "alice")
 	mark := []*pb.TextEntity{{Type: "link", Length: 1, Value: strings.Repeat("x", 60<<10)}}
-	if _, refused := s.try(alice, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: s.openGroup(alice), Text: "a", Entities: mark}); refused == nil {
+	if _, refused := s.Try(alice, "Dialogs.SetDraft", &pb.SetDraftRequest{ConversationId: s.CreateGroup(alice), Text: "a", Entities: mark}); refused == nil {
 		t.Error("a draft of 60 KiB was stored, want a refusal")
 	}
 }

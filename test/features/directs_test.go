@@ -12,10 +12,10 @@ import (
 	"kith/actors/sim"
 )
 
-// TestABlockedDirectLooksLikeSilence makes the same calls after bob has blocked ann and after he has blocked
+// TestDirects_BlockLooksLikeSilence makes the same calls after bob has blocked ann and after he has blocked
 // somebody else. Everything that ann receives in their direct conversation must be the same.
-func TestABlockedDirectLooksLikeSilence(t *testing.T) {
-	quiet, blocked := experiences(t, "cat"), experiences(t, "ann")
+func TestDirects_BlockLooksLikeSilence(t *testing.T) {
+	quiet, blocked := observeAfterBlock(t, "cat"), observeAfterBlock(t, "ann")
 	if len(quiet) != len(blocked) {
 		t.Fatalf("ann gets %d answers, and %d if bob has blocked her", len(quiet), len(blocked))
 	}
@@ -26,15 +26,15 @@ func TestABlockedDirectLooksLikeSilence(t *testing.T) {
 	}
 }
 
-// experiences returns what ann receives after bob has blocked somebody.
-func experiences(t *testing.T, blocks string) (all []string) {
+// observeAfterBlock returns what ann receives after bob has blocked somebody.
+func observeAfterBlock(t *testing.T, blocks string) (all []string) {
 	s := newServer(t)
-	s.with(clearing)
+	s.with(clearingPolicy)
 	ann, bob := caller(1, "ann"), caller(1, "bob")
-	id := s.openDirect(ann, bob)
-	s.send(ann, id, "one")
-	s.send(bob, id, "two")
-	s.send(ann, id, "three")
+	id := s.OpenDirect(ann, bob)
+	s.Send(ann, id, "one")
+	s.Send(bob, id, "two")
+	s.Send(ann, id, "three")
 	do[*pb.MarkReadResponse](s, bob, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: id, Seq: 4})
 	device := do[*pb.SyncResponse](s, ann, "Dialogs.Sync", &pb.SyncRequest{})
 	do[*pb.BlockResponse](s, bob, "Privacy.Block", &pb.BlockRequest{UserId: blocks})
@@ -47,9 +47,9 @@ func experiences(t *testing.T, blocks string) (all []string) {
 		{"Dialogs.List", &pb.ListDialogsRequest{Totals: true}},
 		{"Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}},
 		{"Receipts.Readers", &pb.ReadersRequest{ConversationId: id, Seq: 4}},
-		{"Messages.Send", &pb.SendRequest{ConversationId: id, Content: say("four")}},
-		{"Messages.Send", &pb.SendRequest{ConversationId: id, Content: say("five"), Reply: &pb.Reply{Seq: 3}}},
-		{"Messages.Edit", &pb.EditRequest{ConversationId: id, Seq: 4, Content: say("THREE")}},
+		{"Messages.Send", &pb.SendRequest{ConversationId: id, Content: textContent("four")}},
+		{"Messages.Send", &pb.SendRequest{ConversationId: id, Content: textContent("five"), Reply: &pb.Reply{Seq: 3}}},
+		{"Messages.Edit", &pb.EditRequest{ConversationId: id, Seq: 4, Content: textContent("THREE")}},
 		{"Messages.Revoke", &pb.RevokeRequest{ConversationId: id, Seq: 2}},
 		{"Messages.Forward", &pb.ForwardRequest{ConversationId: id, ToConversationId: id, Seqs: []uint64{4}}},
 		{"Reactions.React", &pb.ReactRequest{ConversationId: id, Seq: 3, Emoji: []string{"👎"}}},
@@ -74,37 +74,37 @@ func experiences(t *testing.T, blocks string) (all []string) {
 		{"Directs.Decline", &pb.DeclineDirectRequest{ConversationId: id}},
 		{"Dialogs.List", &pb.ListDialogsRequest{}},
 	} {
-		all = append(all, s.experience(ann, c.method, c.req))
+		all = append(all, s.observeCall(ann, c.method, c.req))
 	}
 	return all
 }
 
-// experience makes a call and returns what the caller receives: the reply, events and signals.
-func (s *server) experience(c entity.Caller, method string, req proto.Message) string {
-	s.t.Helper()
-	call, refused := s.reg.NewCall(s.reg.ByName(method), c, proto.Clone(req))
+// observeCall makes a call and returns what the caller receives: the reply, events and signals.
+func (s *server) observeCall(c entity.Caller, method string, req proto.Message) string {
+	s.T.Helper()
+	call, refused := s.Registry.NewCall(s.Registry.ByName(method), c, proto.Clone(req))
 	if refused != nil {
-		s.t.Fatalf("%s: %v", method, refused)
+		s.T.Fatalf("%s: %v", method, refused)
 	}
 	out, err := s.Call(call)
 	if err != nil {
-		s.t.Fatalf("%s: %v", method, err)
+		s.T.Fatalf("%s: %v", method, err)
 	}
 	if synced, ok := out.Reply.(*pb.SyncResponse); ok {
 		synced.Token = "" // It has the number of the last commit, to which all people contribute.
 	}
 	received := entity.Outcome{Reply: out.Reply, Err: out.Err}
 	for _, e := range out.Events {
-		received.Events = append(received.Events, heardBy(c, e)...)
+		received.Events = append(received.Events, receivedBy(c, e)...)
 	}
 	for _, e := range out.Signals {
-		received.Signals = append(received.Signals, heardBy(c, e)...)
+		received.Signals = append(received.Signals, receivedBy(c, e)...)
 	}
 	return fmt.Sprint(method, ": ", sim.Format(received))
 }
 
-// heardBy returns an event without its other recipients, or nothing if the user does not receive it.
-func heardBy(c entity.Caller, e *entity.Event) []*entity.Event {
+// receivedBy returns an event without its other recipients, or nothing if the user does not receive it.
+func receivedBy(c entity.Caller, e *entity.Event) []*entity.Event {
 	if !slices.Contains(e.Audience.Users, c.Number) {
 		return nil
 	}
@@ -113,13 +113,13 @@ func heardBy(c entity.Caller, e *entity.Event) []*entity.Event {
 	return []*entity.Event{&own}
 }
 
-func TestWhoIsCreatedAfterSomebodyWroteToThemHasTheDialog(t *testing.T) {
+func TestDirects_UserCreatedLaterHasDialog(t *testing.T) {
 	s := newServer(t)
-	s.limit("create_users", false)
-	alice := s.signUp("alice")
-	s.try(alice, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"})
-	bob := s.signUp("bob")
-	s.send(alice, do[*pb.OpenDirectResponse](s, alice, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId, "welcome")
+	s.SetLimit("create_users", false)
+	alice := s.SignUp("alice")
+	s.Try(alice, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"})
+	bob := s.SignUp("bob")
+	s.Send(alice, do[*pb.OpenDirectResponse](s, alice, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId, "welcome")
 	if got := do[*pb.SyncResponse](s, bob, "Dialogs.Sync", &pb.SyncRequest{}).Dialogs; len(got) != 1 {
 		t.Errorf("bob has %d dialogs, want 1", len(got))
 	}

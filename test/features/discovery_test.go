@@ -14,28 +14,28 @@ import (
 	"kith/actors/policy"
 )
 
-func (s *server) listsPage(id, name string) entity.Caller {
-	s.t.Helper()
-	c := s.signUp(id)
+func (s *server) createListedPage(id, name string) entity.Caller {
+	s.T.Helper()
+	c := s.SignUp(id)
 	do[*pb.ChangeProfileResponse](s, c, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &name})
 	do[*pb.GiveConsentResponse](s, c, "Consents.Give", &pb.GiveConsentRequest{Purpose: "listed_page", Version: 1})
 	return c
 }
 
-func TestWhereDiscoveryIsOffNothingIsFoundOrFiledOrAskedFor(t *testing.T) {
+func TestDiscovery_DisabledIndexesAndFindsNothing(t *testing.T) {
 	s := newServer(t)
-	me := s.listsPage("reader", "Canary")
+	me := s.createListedPage("reader", "Canary")
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
 	pol, _ := policy.Profile("easemob")
 	s.Policy(pol)
 	for method, req := range map[string]entity.Message{"Discovery.Find": &pb.DiscoverRequest{}, "Discovery.Recommend": &pb.RecommendRequest{}} {
-		if _, refused := s.try(me, method, req); refused == nil || refused.Code != entity.Unsupported {
+		if _, refused := s.Try(me, method, req); refused == nil || refused.Code != entity.Unsupported {
 			t.Errorf("%s is refused with %v", method, refused)
 		}
 	}
 	for _, purpose := range []string{"listed_page", "recommendations"} {
 		do[*pb.WithdrawConsentResponse](s, me, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: purpose})
-		if _, refused := s.try(me, "Consents.Give", &pb.GiveConsentRequest{Purpose: purpose, Version: 1}); refused == nil {
+		if _, refused := s.Try(me, "Consents.Give", &pb.GiveConsentRequest{Purpose: purpose, Version: 1}); refused == nil {
 			t.Errorf("somebody can agree to %s", purpose)
 		}
 	}
@@ -45,26 +45,26 @@ func TestWhereDiscoveryIsOffNothingIsFoundOrFiledOrAskedFor(t *testing.T) {
 	}
 }
 
-func TestTheCursorOfASearchDoesNotNameWhatIsHiddenBetweenTwoResults(t *testing.T) {
+func TestDiscovery_CursorRevealsNoHiddenResult(t *testing.T) {
 	s := newServer(t)
-	me, other := s.signUp("reader"), s.signUp("other")
+	me, other := s.SignUp("reader"), s.SignUp("other")
 	for i := range 3 {
-		s.listsPage(fmt.Sprint("canary", i), "Canary")
+		s.createListedPage(fmt.Sprint("canary", i), "Canary")
 	}
 	cursorFor := func(c entity.Caller) string {
 		return do[*pb.DiscoverResponse](s, c, "Discovery.Find", &pb.DiscoverRequest{Words: "canary", Limit: 1}).Cursor
 	}
 	second := do[*pb.DiscoverResponse](s, me, "Discovery.Find", &pb.DiscoverRequest{Words: "canary"}).Found[1].Person.UserId
-	s.block(caller(1, second), me)
+	s.Block(caller(1, second), me)
 	if got, want := cursorFor(me), cursorFor(other); got != want {
 		t.Errorf("after the same result the cursor is %q for somebody who is blocked, and %q for another", got, want)
 	}
 }
 
-func TestTheRankOfAPageDoesNotTellHiddenFollowers(t *testing.T) {
+func TestDiscovery_RankRevealsNoHiddenFollowers(t *testing.T) {
 	s := newServer(t)
-	me, star := s.signUp("reader"), s.listsPage("star", "Canary")
-	s.listsPage("plain", "Canary")
+	me, star := s.SignUp("reader"), s.createListedPage("star", "Canary")
+	s.createListedPage("plain", "Canary")
 	first := func() string {
 		return do[*pb.DiscoverResponse](s, me, "Discovery.Find", &pb.DiscoverRequest{Words: "canary", Limit: 1}).Cursor
 	}
@@ -75,7 +75,7 @@ func TestTheRankOfAPageDoesNotTellHiddenFollowers(t *testing.T) {
 	do[*pb.SetPrivacyResponse](s, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
 	before := first()
 	for i := range 5 {
-		do[*pb.FollowResponse](s, s.signUp(fmt.Sprint("fan", i)), "Pages.Follow", &pb.FollowRequest{UserId: star.User})
+		do[*pb.FollowResponse](s, s.SignUp(fmt.Sprint("fan", i)), "Pages.Follow", &pb.FollowRequest{UserId: star.User})
 	}
 	s.moveTime(time.Hour)
 	hidden := first()
@@ -84,48 +84,48 @@ func TestTheRankOfAPageDoesNotTellHiddenFollowers(t *testing.T) {
 	}
 }
 
-func TestNoGatheringLeadsToATribeWhoseOwnerIsAMinor(t *testing.T) {
-	d := newDiscussion(t, 2)
-	d.announces(d.people[1], d.tribe, "Night walk", pb.Readers_PUBLIC)
-	d.turnsOutAMinor(d.people[0])
-	if got := d.discovers(caller(1, "reader"), &pb.DiscoverRequest{}); len(got) > 0 {
+func TestDiscovery_MeetupRevealsNoTribeOfMinor(t *testing.T) {
+	d := newTribeFixture(t, 2)
+	d.createMeetup(d.people[1], d.tribe, "Night walk", pb.Readers_PUBLIC)
+	d.correctToMinor(d.people[0])
+	if got := d.discover(caller(1, "reader"), &pb.DiscoverRequest{}); len(got) > 0 {
 		t.Errorf("%v is found", got)
 	}
 }
 
-func TestToJoinALargeTribeBuysNoRank(t *testing.T) {
-	d := newDiscussion(t, 20)
-	small := d.founds(d.people[2], &pb.CreateTribeRequest{Name: "Kayakers"})
+func TestDiscovery_JoiningLargeTribeGivesNoRank(t *testing.T) {
+	d := newTribeFixture(t, 20)
+	small := d.createTribe(d.people[2], &pb.CreateTribeRequest{Name: "Kayakers"})
 	for _, p := range d.people[3:8] {
-		d.enter(p, small)
+		d.Join(p, small)
 	}
 	for range 5 {
-		d.announces(d.people[1], d.tribe, "Kayak deal", pb.Readers_PUBLIC)
+		d.createMeetup(d.people[1], d.tribe, "Kayak deal", pb.Readers_PUBLIC)
 	}
-	d.announces(d.people[0], d.tribe, "Kayak day", pb.Readers_PUBLIC)
-	if got := d.discovers(caller(1, "reader"), &pb.DiscoverRequest{Words: "kayak"}); len(got) != 7 || !slices.Equal(got[:2], []string{"Kayak day", "Kayakers"}) {
+	d.createMeetup(d.people[0], d.tribe, "Kayak day", pb.Readers_PUBLIC)
+	if got := d.discover(caller(1, "reader"), &pb.DiscoverRequest{Words: "kayak"}); len(got) != 7 || !slices.Equal(got[:2], []string{"Kayak day", "Kayakers"}) {
 		t.Errorf("the order is %q; want the gathering of the owner, the tribe, and then those of the member", got)
 	}
 }
 
-func TestASearchPassesWhatIsHiddenWithTheFewestQueriesThatAPolicyAllows(t *testing.T) {
+func TestDiscovery_SkipsHiddenResultsWithinMinimumLimits(t *testing.T) {
 	s := newServer(t)
-	me := s.signUp("reader")
+	me := s.SignUp("reader")
 	for i := range 40 {
-		owner := s.signUp(fmt.Sprint("owner", i))
-		if s.announces(owner, s.founds(owner, &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i)}), "Walk", pb.Readers_PUBLIC); i%2 == 0 {
-			s.block(me, owner)
+		owner := s.SignUp(fmt.Sprint("owner", i))
+		if s.createMeetup(owner, s.createTribe(owner, &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i)}), "Walk", pb.Readers_PUBLIC); i%2 == 0 {
+			s.Block(me, owner)
 		}
 	}
-	s.limit("query_asks", 200)
-	if got := s.discovers(me, &pb.DiscoverRequest{Words: "walk"}); len(got) != 20 {
+	s.SetLimit("query_asks", 200)
+	if got := s.discover(me, &pb.DiscoverRequest{Words: "walk"}); len(got) != 20 {
 		t.Errorf("%d gatherings are found, want 20", len(got))
 	}
 }
 
-// announcesOn makes a public gathering without an area that is in some days, and then each week.
-func (s *server) announcesOn(c entity.Caller, tribe uint64, title string, days int, times uint32) uint64 {
-	s.t.Helper()
+// createWeeklyMeetup makes a public gathering without an area that is in some days, and then each week.
+func (s *server) createWeeklyMeetup(c entity.Caller, tribe uint64, title string, days int, times uint32) uint64 {
+	s.T.Helper()
 	day := s.Now().UTC().AddDate(0, 0, days).Format(time.DateOnly)
 	req := &pb.CreateGatheringRequest{ConversationId: tribe, Title: title, Starts: day + "T10:00", Ends: day + "T12:00", Zone: "UTC", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}
 	if times > 1 {
@@ -134,13 +134,13 @@ func (s *server) announcesOn(c entity.Caller, tribe uint64, title string, days i
 	return do[*pb.CreateGatheringResponse](s, c, "Gatherings.Create", req).Seq
 }
 
-func TestAGatheringWithoutAnAreaIsFoundAtTheHomeOfItsTribe(t *testing.T) {
+func TestDiscovery_MeetupInheritsAreaOfTribe(t *testing.T) {
 	s, owner, reader := newServer(t), caller(1, "owner"), caller(1, "reader")
-	id := s.founds(owner, &pb.CreateTribeRequest{Name: "Birds", Home: "861fb4667ffffff"})
-	s.announcesOn(owner, id, "At home", 1, 1)
-	s.announces(owner, id, "In Paris", pb.Readers_PUBLIC)
+	id := s.createTribe(owner, &pb.CreateTribeRequest{Name: "Birds", Home: "861fb4667ffffff"})
+	s.createWeeklyMeetup(owner, id, "At home", 1, 1)
+	s.createMeetup(owner, id, "In Paris", pb.Readers_PUBLIC)
 	inParis := func() []string {
-		return s.discovers(reader, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, District: "851fb467fffffff"})
+		return s.discover(reader, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, District: "851fb467fffffff"})
 	}
 	if got := inParis(); len(got) != 2 {
 		t.Errorf("%q is found, want both", got)
@@ -151,22 +151,22 @@ func TestAGatheringWithoutAnAreaIsFoundAtTheHomeOfItsTribe(t *testing.T) {
 	}
 }
 
-func TestGatheringsAloneAreFoundInTheOrderOfTheirNextDates(t *testing.T) {
+func TestDiscovery_MeetupsAreOrderedByNextDate(t *testing.T) {
 	s, reader := newServer(t), caller(1, "reader")
 	var want []string
 	for i := range 12 {
-		owner, days := s.signUp(fmt.Sprint("owner", i)), 10+i*5%12
-		s.announcesOn(owner, s.founds(owner, &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i)}), fmt.Sprint("Walk ", days), days, 1)
+		owner, days := s.SignUp(fmt.Sprint("owner", i)), 10+i*5%12
+		s.createWeeklyMeetup(owner, s.createTribe(owner, &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i)}), fmt.Sprint("Walk ", days), days, 1)
 		want = append(want, fmt.Sprint("Walk ", 10+i))
 	}
-	owner := s.signUp("weekly")
-	id := s.founds(owner, &pb.CreateTribeRequest{Name: "Weekly"})
-	seq := s.announcesOn(owner, id, "Walk weekly", 2, 2)
-	s.announcesOn(owner, id, "Walk once", 6, 1)
+	owner := s.SignUp("weekly")
+	id := s.createTribe(owner, &pb.CreateTribeRequest{Name: "Weekly"})
+	seq := s.createWeeklyMeetup(owner, id, "Walk weekly", 2, 2)
+	s.createWeeklyMeetup(owner, id, "Walk once", 6, 1)
 	check := func(when string, first ...string) {
 		t.Helper()
 		for _, words := range []string{"", "walk"} {
-			if got := s.discovers(reader, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, Words: words, Limit: 5}); !slices.Equal(got, append(first, want...)) {
+			if got := s.discover(reader, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, Words: words, Limit: 5}); !slices.Equal(got, append(first, want...)) {
 				t.Errorf("%s the order for %q is %q", when, words, got)
 			}
 		}
@@ -179,24 +179,24 @@ func TestGatheringsAloneAreFoundInTheOrderOfTheirNextDates(t *testing.T) {
 	check("without the second", "Walk once")
 }
 
-func TestAPageIsFoundByTheTagsAndTheDistrictThatItsOwnerHasChosen(t *testing.T) {
+func TestDiscovery_FindsPageByTagsAndDistrict(t *testing.T) {
 	s := newServer(t)
 	const paris = "851fb467fffffff"
-	owner, reader, former := s.listsPage("owner", "Canary"), s.signUp("reader"), s.signUp("former")
-	s.listsPage("other", "Plain")
+	owner, reader, former := s.createListedPage("owner", "Canary"), s.SignUp("reader"), s.SignUp("former")
+	s.createListedPage("other", "Plain")
 	own := &pb.SetListedPageRequest{Tags: []string{" Sea  Kayak", "owls"}, District: paris}
-	if _, refused := s.try(reader, "Discovery.SetPage", own); refused == nil {
+	if _, refused := s.Try(reader, "Discovery.SetPage", own); refused == nil {
 		t.Error("tags and a district are stored without a consent")
 	}
 	do[*pb.SetListedPageResponse](s, owner, "Discovery.SetPage", own)
 	do[*pb.ExceptPrivacyResponse](s, owner, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_BIO, UserIds: []string{former.User}, Rule: pb.ExceptPrivacyRequest_REFUSED})
 	finds := func(who entity.Caller) (n int) {
 		for _, req := range []*pb.DiscoverRequest{{Kind: pb.Discovered_PAGE, Tag: "sea kayak"}, {Kind: pb.Discovered_PAGE, District: paris}, {Tag: "owls", District: paris}, {Words: "kayak"}} {
-			n += len(s.discovers(who, req))
+			n += len(s.discover(who, req))
 		}
 		return n
 	}
-	if all, none := finds(reader), finds(former); all != 4 || none != 0 || len(s.discovers(reader, &pb.DiscoverRequest{})) > 0 {
+	if all, none := finds(reader), finds(former); all != 4 || none != 0 || len(s.discover(reader, &pb.DiscoverRequest{})) > 0 {
 		t.Errorf("four searches find %d pages, and %d for somebody from whom the bio is hidden; or there is a list of all people", all, none)
 	}
 	if got := do[*pb.DiscoverResponse](s, former, "Discovery.Find", &pb.DiscoverRequest{Words: "canary"}).Found; len(got) != 1 || got[0].Area != "" {
@@ -204,16 +204,16 @@ func TestAPageIsFoundByTheTagsAndTheDistrictThatItsOwnerHasChosen(t *testing.T) 
 	}
 	do[*pb.WithdrawConsentResponse](s, owner, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "listed_page"})
 	do[*pb.GiveConsentResponse](s, owner, "Consents.Give", &pb.GiveConsentRequest{Purpose: "listed_page", Version: 1})
-	if finds(reader) > 0 || s.rowsWith(paris) > 0 {
+	if finds(reader) > 0 || s.CountRowsWith(paris) > 0 {
 		t.Error("the tags or the district outlast the consent")
 	}
 }
 
-func TestTheLongestGatheringFitsIntoTheSmallestStep(t *testing.T) {
+func TestDiscovery_LargestMeetupFitsMinimumLimits(t *testing.T) {
 	s, owner := newServer(t), caller(1, "owner")
-	s.limit("step_writes", 1000)
-	id := s.founds(owner, &pb.CreateTribeRequest{Name: "Birds"})
-	seq := s.announcesOn(owner, id, "Walk", 1, 1)
+	s.SetLimit("step_writes", 1000)
+	id := s.createTribe(owner, &pb.CreateTribeRequest{Name: "Birds"})
+	seq := s.createWeeklyMeetup(owner, id, "Walk", 1, 1)
 	for _, first := range []rune{0x4E00, 0x6000} {
 		text := make([]rune, 1000)
 		for i := range text {
@@ -221,12 +221,12 @@ func TestTheLongestGatheringFitsIntoTheSmallestStep(t *testing.T) {
 		}
 		do[*pb.ChangeGatheringResponse](s, owner, "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: id, Seq: seq, Description: new(string(text))})
 	}
-	if got := s.discovers(owner, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, Words: "\u6001\u6002\u6003"}); len(got) != 1 {
+	if got := s.discover(owner, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, Words: "\u6001\u6002\u6003"}); len(got) != 1 {
 		t.Errorf("%v is found by the new description", got)
 	}
 }
 
-func TestChangesOfATribeShareOneWalkOverItsGatherings(t *testing.T) {
+func TestDiscovery_TribeChangesShareOneMeetupScan(t *testing.T) {
 	s, me := newServer(t), caller(1, ann)
 	tribe := do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "Paddlers", Visibility: pb.Conversation_PUBLIC}).ConversationId
 	in := func(d time.Duration) string { return s.Now().UTC().Add(d).Format("2006-01-02T15:04") }
@@ -237,7 +237,7 @@ func TestChangesOfATribeShareOneWalkOverItsGatherings(t *testing.T) {
 		}
 		do[*pb.CreateGatheringResponse](s, me, "Gatherings.Create", req)
 	}
-	before := s.told(tribe)
+	before := s.countTells(tribe)
 	for i := range 10 {
 		req := &pb.ChangeTribeRequest{}
 		if err := protojson.Unmarshal(fmt.Appendf(nil, `{"conversation_id":%d,"tags":{"tags":["canoe%c"]}}`, tribe, 'a'+i), req); err != nil {
@@ -245,10 +245,10 @@ func TestChangesOfATribeShareOneWalkOverItsGatherings(t *testing.T) {
 		}
 		do[*pb.ChangeTribeResponse](s, me, "Tribes.Change", req)
 	}
-	tells := s.told(tribe) - before
+	tells := s.countTells(tribe) - before
 	began := s.Now()
 	for range 60 {
-		if reply, _ := s.try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "canoej", Kind: pb.Discovered_GATHERING}); strings.Contains(fmt.Sprint(reply), "Regatta") {
+		if reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "canoej", Kind: pb.Discovered_GATHERING}); strings.Contains(fmt.Sprint(reply), "Regatta") {
 			break
 		}
 		s.moveTime(time.Second)
@@ -258,15 +258,15 @@ func TestChangesOfATribeShareOneWalkOverItsGatherings(t *testing.T) {
 	}
 }
 
-func (s *server) founds(c entity.Caller, req *pb.CreateTribeRequest) uint64 {
-	s.t.Helper()
+func (s *server) createTribe(c entity.Caller, req *pb.CreateTribeRequest) uint64 {
+	s.T.Helper()
 	req.Visibility = pb.Conversation_PUBLIC
 	return do[*pb.CreateTribeResponse](s, c, "Tribes.Create", req).ConversationId
 }
 
-// discovers returns the names on all pages.
-func (s *server) discovers(c entity.Caller, req *pb.DiscoverRequest) (names []string) {
-	s.t.Helper()
+// discover returns the names on all pages.
+func (s *server) discover(c entity.Caller, req *pb.DiscoverRequest) (names []string) {
+	s.T.Helper()
 	for {
 		page := do[*pb.DiscoverResponse](s, c, "Discovery.Find", req)
 		for _, found := range page.Found {
@@ -278,9 +278,9 @@ func (s *server) discovers(c entity.Caller, req *pb.DiscoverRequest) (names []st
 	}
 }
 
-// announces makes a gathering that is in two days.
-func (s *server) announces(c entity.Caller, tribe uint64, title string, readers pb.Readers_Kind) uint64 {
-	s.t.Helper()
+// createMeetup makes a gathering that is in two days.
+func (s *server) createMeetup(c entity.Caller, tribe uint64, title string, readers pb.Readers_Kind) uint64 {
+	s.T.Helper()
 	day := s.Now().UTC().AddDate(0, 0, 2).Format(time.DateOnly)
 	return do[*pb.CreateGatheringResponse](s, c, "Gatherings.Create", &pb.CreateGatheringRequest{
 		ConversationId: tribe, Title: title, Starts: day + "T10:00", Ends: day + "T12:00", Zone: "UTC", Area: "881fb46751fffff", Readers: &pb.Readers{Kind: readers},
@@ -288,39 +288,39 @@ func (s *server) announces(c entity.Caller, tribe uint64, title string, readers 
 }
 
 func (s *server) rowsOfDirectory() int {
-	return s.rowsOfTable("KeyedEntry") + s.rowsOfTable("ShelfEntry") + s.rowsOfTable("Shelved")
+	return s.CountRows("KeyedEntry") + s.CountRows("ShelfEntry") + s.CountRows("Shelved")
 }
 
-func TestWhatEndsIsNotFoundAndLeavesNoRowInTheDirectory(t *testing.T) {
+func TestDiscovery_EndedListingLeavesNoRow(t *testing.T) {
 	owner, reader := caller(1, "owner"), caller(1, "reader")
 	erased := func(s *server, _ uint64) {
 		s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
-		s.deleteAccount(owner)
+		s.DeleteAccount(owner)
 	}
 	tribe := func(s *server) uint64 {
-		return s.founds(owner, &pb.CreateTribeRequest{Name: "Canary", Tags: []string{"bird"}, Home: "861fb4667ffffff"})
+		return s.createTribe(owner, &pb.CreateTribeRequest{Name: "Canary", Tags: []string{"bird"}, Home: "861fb4667ffffff"})
 	}
 	channel := func(s *server) uint64 {
 		return do[*pb.CreateChannelResponse](s, owner, "Channels.Create", &pb.CreateChannelRequest{Name: "Canary", Public: true}).ConversationId
 	}
 	gathering := func(s *server) uint64 {
-		id := s.founds(owner, &pb.CreateTribeRequest{Name: "Birds"})
-		s.announces(owner, id, "Canary", pb.Readers_PUBLIC)
+		id := s.createTribe(owner, &pb.CreateTribeRequest{Name: "Birds"})
+		s.createMeetup(owner, id, "Canary", pb.Readers_PUBLIC)
 		return id
 	}
 	// Whatever has become of the gathering, its tribe must then go without telling anybody of it.
 	thenHidden := func(ends func(*server, uint64)) func(*server, uint64) {
 		return func(s *server, id uint64) {
 			ends(s, id)
-			if got := s.discovers(reader, &pb.DiscoverRequest{}); len(got) != 1 || s.rowsOfTable("ShelfEntry") != 1 {
-				s.t.Errorf("%v is found, and the shelves have %d entries; want only the tribe", got, s.rowsOfTable("ShelfEntry"))
+			if got := s.discover(reader, &pb.DiscoverRequest{}); len(got) != 1 || s.CountRows("ShelfEntry") != 1 {
+				s.T.Errorf("%v is found, and the shelves have %d entries; want only the tribe", got, s.CountRows("ShelfEntry"))
 			}
-			s.try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_HIDDEN})
+			s.Try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_HIDDEN})
 		}
 	}
 	page := func(s *server) uint64 {
-		s.try(owner, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: new("Canary")})
-		s.try(owner, "Consents.Give", &pb.GiveConsentRequest{Purpose: "listed_page", Version: 1})
+		s.Try(owner, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: new("Canary")})
+		s.Try(owner, "Consents.Give", &pb.GiveConsentRequest{Purpose: "listed_page", Version: 1})
 		return 0
 	}
 	for name, c := range map[string]struct {
@@ -328,107 +328,107 @@ func TestWhatEndsIsNotFoundAndLeavesNoRowInTheDirectory(t *testing.T) {
 		ends  func(*server, uint64)
 	}{
 		"tribe hidden": {tribe, func(s *server, id uint64) {
-			s.try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_HIDDEN})
+			s.Try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_HIDDEN})
 		}},
 		"tribe dissolved": {tribe, func(s *server, id uint64) {
-			s.try(owner, "Tribes.Dissolve", &pb.DissolveTribeRequest{ConversationId: id})
+			s.Try(owner, "Tribes.Dissolve", &pb.DissolveTribeRequest{ConversationId: id})
 		}},
 		"tribe erased": {tribe, erased},
 		"channel closed": {channel, func(s *server, id uint64) {
-			s.try(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_INVITED})
+			s.Try(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_INVITED})
 		}},
-		"channel dissolved": {channel, func(s *server, id uint64) { s.try(owner, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: id}) }},
-		"channel left":      {channel, func(s *server, id uint64) { s.try(owner, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}) }},
+		"channel dissolved": {channel, func(s *server, id uint64) { s.Try(owner, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: id}) }},
+		"channel left":      {channel, func(s *server, id uint64) { s.Try(owner, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}) }},
 		"channel erased":    {channel, erased},
 		"gathering over":    {gathering, thenHidden(func(s *server, _ uint64) { s.moveTime(4 * 24 * time.Hour) })},
 		"gathering called off": {gathering, thenHidden(func(s *server, id uint64) {
-			s.try(owner, "Gatherings.Cancel", &pb.CancelGatheringRequest{ConversationId: id, Seq: 2})
+			s.Try(owner, "Gatherings.Cancel", &pb.CancelGatheringRequest{ConversationId: id, Seq: 2})
 		})},
 		"gathering revoked": {gathering, thenHidden(func(s *server, id uint64) {
-			s.try(owner, "Messages.Revoke", &pb.RevokeRequest{ConversationId: id, Seq: 2})
+			s.Try(owner, "Messages.Revoke", &pb.RevokeRequest{ConversationId: id, Seq: 2})
 		})},
 		"gathering narrowed": {gathering, thenHidden(func(s *server, id uint64) {
-			s.try(owner, "Posts.Change", &pb.ChangePostRequest{ConversationId: id, Seq: 2, Readers: &pb.Readers{Kind: pb.Readers_MEMBERS}})
+			s.Try(owner, "Posts.Change", &pb.ChangePostRequest{ConversationId: id, Seq: 2, Readers: &pb.Readers{Kind: pb.Readers_MEMBERS}})
 		})},
 		"gathering's tribe only listed": {gathering, thenHidden(func(s *server, id uint64) {
-			s.try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_LISTED})
+			s.Try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_LISTED})
 		})},
 		"gathering erased": {gathering, erased},
 		"page withdrawn": {page, func(s *server, _ uint64) {
-			s.try(owner, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "listed_page"})
+			s.Try(owner, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "listed_page"})
 		}},
-		"page of a minor": {page, func(s *server, _ uint64) { s.turnsOutAMinor(owner) }},
+		"page of a minor": {page, func(s *server, _ uint64) { s.correctToMinor(owner) }},
 		"page erased":     {page, erased},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newServer(t)
-			s.signUp(owner.User)
+			s.SignUp(owner.User)
 			id := c.opens(s)
-			if got := s.discovers(reader, &pb.DiscoverRequest{Words: "canary"}); len(got) != 1 || s.rowsOfDirectory() == 0 || s.rowsWith("canar") > 0 {
-				t.Fatalf("at first %v is found, and %d rows have the term", got, s.rowsWith("canar"))
+			if got := s.discover(reader, &pb.DiscoverRequest{Words: "canary"}); len(got) != 1 || s.rowsOfDirectory() == 0 || s.CountRowsWith("canar") > 0 {
+				t.Fatalf("at first %v is found, and %d rows have the term", got, s.CountRowsWith("canar"))
 			}
 			c.ends(s, id)
-			if got := s.discovers(reader, &pb.DiscoverRequest{Words: "canary"}); len(got) > 0 || s.rowsOfDirectory() > 0 {
+			if got := s.discover(reader, &pb.DiscoverRequest{Words: "canary"}); len(got) > 0 || s.rowsOfDirectory() > 0 {
 				t.Errorf("%v is found, and %d rows are left", got, s.rowsOfDirectory())
 			}
 		})
 	}
 }
 
-func TestWhoIsBannedDoesNotFindTheTribe(t *testing.T) {
-	d := newDiscussion(t, 3)
+func TestDiscovery_BannedUserDoesNotFindTribe(t *testing.T) {
+	d := newTribeFixture(t, 3)
 	do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: d.tribe, UserId: d.people[1].User})
-	if banned, other := d.discovers(d.people[1], &pb.DiscoverRequest{}), d.discovers(d.people[2], &pb.DiscoverRequest{}); len(banned) != 0 || len(other) != 1 {
+	if banned, other := d.discover(d.people[1], &pb.DiscoverRequest{}), d.discover(d.people[2], &pb.DiscoverRequest{}); len(banned) != 0 || len(other) != 1 {
 		t.Errorf("the banned person finds %v, and another %v", banned, other)
 	}
 }
 
-func TestNobodyCrowdsOutWhatPeopleHaveJoined(t *testing.T) {
+func TestDiscovery_SpamDoesNotDisplaceJoinedTribes(t *testing.T) {
 	s := newServer(t)
 	for i := range 10 * 30 {
 		do[*pb.CreateChannelResponse](s, caller(1, fmt.Sprint("spammer", i%10)), "Channels.Create", &pb.CreateChannelRequest{Name: fmt.Sprint("Kayak deal ", i), Public: true})
 	}
-	id := s.founds(caller(1, "owner"), &pb.CreateTribeRequest{Name: "Kayakers"})
+	id := s.createTribe(caller(1, "owner"), &pb.CreateTribeRequest{Name: "Kayakers"})
 	for i := range 4 {
-		s.enter(s.signUp(fmt.Sprint("member", i)), id)
+		s.Join(s.SignUp(fmt.Sprint("member", i)), id)
 	}
-	got := s.discovers(caller(1, "reader"), &pb.DiscoverRequest{Words: "kayak"})
+	got := s.discover(caller(1, "reader"), &pb.DiscoverRequest{Words: "kayak"})
 	if different := len(slices.Compact(slices.Sorted(slices.Values(got)))); got[0] != "Kayakers" || len(got) != 1+10*20 || different != len(got) {
 		t.Errorf("%s comes first of %d, of which %d differ; want the tribe, and 20 of each spammer", got[0], len(got), different)
 	}
 	s.verify("with a full directory")
 }
 
-func TestTheLongestListingFitsIntoTheSmallestStep(t *testing.T) {
+func TestDiscovery_LargestListingFitsMinimumLimits(t *testing.T) {
 	s, owner := newServer(t), caller(1, "owner")
-	s.limit("step_writes", 1000)
+	s.SetLimit("step_writes", 1000)
 	for _, first := range []rune{0x4E00, 0x6000} {
 		var text strings.Builder
 		for i := range rune(1000) {
 			text.WriteRune(first + i)
 		}
 		if first == 0x4E00 {
-			s.founds(owner, &pb.CreateTribeRequest{Name: "Long", Description: text.String()})
+			s.createTribe(owner, &pb.CreateTribeRequest{Name: "Long", Description: text.String()})
 			continue
 		}
 		id := do[*pb.DiscoverResponse](s, owner, "Discovery.Find", &pb.DiscoverRequest{}).Found[0].ConversationId
 		do[*pb.ChangeTribeResponse](s, owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Description: new(text.String())})
 	}
-	if got := s.discovers(owner, &pb.DiscoverRequest{Words: "\u6001\u6002\u6003"}); len(got) != 1 {
+	if got := s.discover(owner, &pb.DiscoverRequest{Words: "\u6001\u6002\u6003"}); len(got) != 1 {
 		t.Errorf("%v is found by the new description", got)
 	}
 }
 
-func TestPublicGatheringsAreFoundByWordsTagAndAreaWhileTheirTribeIsPublic(t *testing.T) {
+func TestDiscovery_FindsPublicMeetupsOfPublicTribes(t *testing.T) {
 	s, owner, reader := newServer(t), caller(1, "owner"), caller(1, "reader")
-	id := s.founds(owner, &pb.CreateTribeRequest{Name: "Birds", Tags: []string{"owls"}})
+	id := s.createTribe(owner, &pb.CreateTribeRequest{Name: "Birds", Tags: []string{"owls"}})
 	want, last := 0, uint64(0)
 	for i := range 3 {
-		organiser := s.signUp(fmt.Sprint("organiser", i))
-		s.enter(organiser, id)
-		s.announces(organiser, id, "Night walk for members", pb.Readers_MEMBERS)
+		organiser := s.SignUp(fmt.Sprint("organiser", i))
+		s.Join(organiser, id)
+		s.createMeetup(organiser, id, "Night walk for members", pb.Readers_MEMBERS)
 		for range 15 {
-			want, last = want+1, s.announces(organiser, id, "Night walk", pb.Readers_PUBLIC)
+			want, last = want+1, s.createMeetup(organiser, id, "Night walk", pb.Readers_PUBLIC)
 		}
 	}
 	for _, c := range []struct {
@@ -437,46 +437,46 @@ func TestPublicGatheringsAreFoundByWordsTagAndAreaWhileTheirTribeIsPublic(t *tes
 	}{{pb.Conversation_PUBLIC, want}, {pb.Conversation_LISTED, 0}, {pb.Conversation_PUBLIC, want}} {
 		do[*pb.ChangeTribeResponse](s, owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: c.visibility})
 		for _, who := range []entity.Caller{owner, reader} {
-			if got := s.discovers(who, &pb.DiscoverRequest{Words: "walk", Tag: "owls", District: "851fb467fffffff"}); len(got) != c.want {
+			if got := s.discover(who, &pb.DiscoverRequest{Words: "walk", Tag: "owls", District: "851fb467fffffff"}); len(got) != c.want {
 				t.Errorf("%s finds %d gatherings of a tribe that is %s, want %d", who.User, len(got), c.visibility, c.want)
 			}
 		}
 	}
 	do[*pb.ChangeGatheringResponse](s, caller(1, "organiser2"), "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: id, Seq: last, Title: new("Dawn chorus")})
-	if got := s.discovers(reader, &pb.DiscoverRequest{Words: "chorus"}); len(got) != 1 {
+	if got := s.discover(reader, &pb.DiscoverRequest{Words: "chorus"}); len(got) != 1 {
 		t.Errorf("%v is found by the new title", got)
 	}
-	s.block(caller(1, "organiser2"), reader)
-	if got := s.discovers(reader, &pb.DiscoverRequest{Words: "chorus"}); len(got) != 0 {
+	s.Block(caller(1, "organiser2"), reader)
+	if got := s.discover(reader, &pb.DiscoverRequest{Words: "chorus"}); len(got) != 0 {
 		t.Errorf("%v is found across a block", got)
 	}
 }
 
-func TestFindingAndRecommendingShareThirtyRequestsAMinute(t *testing.T) {
+func TestDiscovery_SearchAndRecommendationsShareRateLimit(t *testing.T) {
 	s := newServer(t)
-	me := s.signUp("reader")
+	me := s.SignUp("reader")
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
 	for method, req := range map[string]entity.Message{"Discovery.Find": &pb.DiscoverRequest{}, "Discovery.Recommend": &pb.RecommendRequest{}} {
-		if got := s.callInside(me, method, req).Quotas; len(got) != 1 || got[0].Key != 0 || got[0].Burst != 15 || got[0].Every != 4*time.Second {
+		if got := s.CallInternal(me, method, req).Quotas; len(got) != 1 || got[0].Key != 0 || got[0].Burst != 15 || got[0].Every != 4*time.Second {
 			t.Errorf("%s spends %v", method, got)
 		}
 	}
 }
 
-func TestAListingGoesWithItsTribeToAnotherOwner(t *testing.T) {
-	d := newDiscussion(t, 3)
+func TestDiscovery_ListingFollowsOwnershipTransfer(t *testing.T) {
+	d := newTribeFixture(t, 3)
 	do[*pb.SetRoleResponse](d.server, d.people[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: d.people[1].User, Role: pb.Role_OWNER})
 	d.Outside("Accounts.Record", &pb.RecordErasureResponse{})
 	for _, gone := range d.people[:2] {
-		d.deleteAccount(gone)
-		if got := d.discovers(d.people[2], &pb.DiscoverRequest{}); len(got) != 1 || d.rowsOfTable("ShelfEntry") != 1 {
-			t.Errorf("without %s, %v is found, and the shelves have %d entries", gone.User, got, d.rowsOfTable("ShelfEntry"))
+		d.DeleteAccount(gone)
+		if got := d.discover(d.people[2], &pb.DiscoverRequest{}); len(got) != 1 || d.CountRows("ShelfEntry") != 1 {
+			t.Errorf("without %s, %v is found, and the shelves have %d entries", gone.User, got, d.CountRows("ShelfEntry"))
 		}
 	}
 }
 
-func TestAHiddenTribeIsNoReasonForARecommendation(t *testing.T) {
-	p := newPocket(t)
+func TestDiscovery_HiddenTribeCausesNoRecommendation(t *testing.T) {
+	p := newPushFixture(t)
 	own := p.run("ann", "Tribes.Create", `request_id: "2" name: "Shelter" visibility: PUBLIC tags: "help"`).(*pb.CreateTribeResponse).ConversationId
 	p.run("cat", "Tribes.Create", `request_id: "2" name: "Helpers" visibility: PUBLIC tags: "help"`)
 	p.run("ann", "Consents.Give", `purpose: "recommendations" version: 1`)

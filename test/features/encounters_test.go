@@ -17,62 +17,62 @@ import (
 	"kith/geo/meeting"
 )
 
-// toldBy is when two people have heard of a meeting at the latest.
-const toldBy = 12*time.Hour + time.Minute
+// maxEncounterDelay is when two people have heard of a meeting at the latest.
+const maxEncounterDelay = 12*time.Hour + time.Minute
 
-func (s *server) wantsEncounters(users ...string) {
+func (s *server) enableEncounters(users ...string) {
 	for _, u := range users {
 		do[*pb.GiveConsentResponse](s, caller(1, u), "Consents.Give", &pb.GiveConsentRequest{Purpose: "encounters", Version: 1})
 	}
 }
 
-// phonesSay has people report the same new word.
-func (s *server) phonesSay(users ...string) {
-	s.t.Helper()
-	word := fmt.Appendf(nil, "%c%015d", s.requests%100, s.requests)
+// reportEncounter has people report the same new word.
+func (s *server) reportEncounter(users ...string) {
+	s.T.Helper()
+	word := fmt.Appendf(nil, "%c%015d", s.Requests%100, s.Requests)
 	req := &pb.ReportMeetingsRequest{Part: uint32(meeting.PartOf(s.Now())), Words: [][]byte{word}}
 	for _, u := range users {
 		do[*pb.ReportMeetingsResponse](s, caller(1, u), "Encounters.Report", req)
 	}
 }
 
-func (s *server) turnsOutAMinor(c entity.Caller) {
-	s.limit("ask_age", true)
-	defer s.limit("ask_age", false) // The others have not said theirs.
+func (s *server) correctToMinor(c entity.Caller) {
+	s.SetLimit("ask_age", true)
+	defer s.SetLimit("ask_age", false) // The others have not said theirs.
 	do[*pb.DeclareAgeResponse](s, c, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "2009-06-01"})
 }
 
-func (s *server) hasMet(user string) []*pb.MetPerson {
-	s.t.Helper()
+func (s *server) encounters(user string) []*pb.MetPerson {
+	s.T.Helper()
 	return do[*pb.ListEncountersResponse](s, caller(1, user), "Encounters.List", &pb.ListEncountersRequest{}).People
 }
 
-// knowsOfEncounters returns all that somebody can find out: their list, their events, and the copy of their data.
-func (s *server) knowsOfEncounters(user string) string {
+// observeEncounters returns all that somebody can find out: their list, their events, and the copy of their data.
+func (s *server) observeEncounters(user string) string {
 	me := caller(1, user)
-	all := []string{fmt.Sprint(s.hasMet(user))}
+	all := []string{fmt.Sprint(s.encounters(user))}
 	s.WithView(me, func(v *entity.View) {
 		all = append(all, fmt.Sprint(v.Head().Seq))
 		places, _ := v.RelatedEntities(user, nil, 100)
 		for _, ref := range append(places, me.Ref()) {
-			v.Export(ref, nil, func(row entity.ExportedRow) { all = append(all, row.Table+plain(row.Row)) })
+			v.Export(ref, nil, func(row entity.ExportedRow) { all = append(all, row.Table+formatWithoutTokens(row.Row)) })
 		}
 	})
 	return strings.Join(all, "\n")
 }
 
-func TestPeopleHearOfAMeetingHoursLaterAndAtNoMomentThatSaysWhen(t *testing.T) {
+func TestEncounters_NotificationDelayHidesTime(t *testing.T) {
 	s, told := newServer(t), map[string]int{}
 	const pairs = 20
 	for i := range pairs {
-		s.wantsEncounters(fmt.Sprint("a", i), fmt.Sprint("b", i))
-		s.phonesSay(fmt.Sprint("a", i), fmt.Sprint("b", i))
+		s.enableEncounters(fmt.Sprint("a", i), fmt.Sprint("b", i))
+		s.reportEncounter(fmt.Sprint("a", i), fmt.Sprint("b", i))
 	}
 	ends := meeting.PartOf(s.Now()).End()
 	for hour := 1; hour <= 6; hour++ {
-		s.passes(ends.Add(time.Duration(hour) * time.Hour).Sub(s.Now()))
+		s.Wait(ends.Add(time.Duration(hour) * time.Hour).Sub(s.Now()))
 		for i := range pairs {
-			if u := fmt.Sprint("a", i); told[u] == 0 && len(s.hasMet(u)) == 1 {
+			if u := fmt.Sprint("a", i); told[u] == 0 && len(s.encounters(u)) == 1 {
 				told[u] = hour
 			}
 		}
@@ -86,41 +86,41 @@ func TestPeopleHearOfAMeetingHoursLaterAndAtNoMomentThatSaysWhen(t *testing.T) {
 	}
 }
 
-func TestAMeetingThatIsNotToldLooksLikeNone(t *testing.T) {
+func TestEncounters_UndisclosedEncounterLooksLikeNone(t *testing.T) {
 	bob := caller(1, "bob")
 	world := func(wait time.Duration, before, after func(*server), reporters ...string) string {
 		s := newServer(t)
-		s.wantsEncounters(ann, s.signUp("bob").User)
+		s.enableEncounters(ann, s.SignUp("bob").User)
 		word, start := [][]byte{[]byte("ann and bob meet")}, s.Now()
 		before(s)
 		for _, u := range reporters {
-			s.try(caller(1, u), "Encounters.Report", &pb.ReportMeetingsRequest{Part: uint32(meeting.PartOf(start)), Words: word})
+			s.Try(caller(1, u), "Encounters.Report", &pb.ReportMeetingsRequest{Part: uint32(meeting.PartOf(start)), Words: word})
 		}
 		after(s)
-		s.passes(wait)
-		return s.knowsOfEncounters(ann)
+		s.Wait(wait)
+		return s.observeEncounters(ann)
 	}
 	nothing := func(*server) {}
-	alone := world(toldBy, nothing, nothing, ann)
-	if world(toldBy, nothing, nothing, ann, "bob") == alone {
+	alone := world(maxEncounterDelay, nothing, nothing, ann)
+	if world(maxEncounterDelay, nothing, nothing, ann, "bob") == alone {
 		t.Fatal("she notices no meeting at all, so this test proves nothing")
 	}
 	if got := world(6*time.Hour, nothing, nothing, ann, "bob"); got != alone {
 		t.Errorf("before she is told, she finds\n%s\nwant\n%s", got, alone)
 	}
 	for name, refuses := range map[string]func(*server){
-		"blocks her": func(s *server) { s.try(bob, "Privacy.Block", &pb.BlockRequest{UserId: ann}) },
-		"withdraws":  func(s *server) { s.try(bob, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "encounters"}) },
-		"is a minor": func(s *server) { s.turnsOutAMinor(bob) },
-		"is erased":  func(s *server) { s.deleteAccount(bob) },
+		"blocks her": func(s *server) { s.Try(bob, "Privacy.Block", &pb.BlockRequest{UserId: ann}) },
+		"withdraws":  func(s *server) { s.Try(bob, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "encounters"}) },
+		"is a minor": func(s *server) { s.correctToMinor(bob) },
+		"is erased":  func(s *server) { s.DeleteAccount(bob) },
 		"is suspended": func(s *server) {
 			do[*pb.SuspendUserResponse](s, entity.KeyCaller(1, "shop", ""), "Users.Suspend", &pb.SuspendUserRequest{UserId: "bob", Reason: "spam"})
 		},
 		"only wants friends": func(s *server) {
-			s.try(bob, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
+			s.Try(bob, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
 		},
 	} {
-		for when, got := range map[string]string{"before": world(toldBy, refuses, nothing, ann, "bob"), "after": world(toldBy, nothing, refuses, ann, "bob")} {
+		for when, got := range map[string]string{"before": world(maxEncounterDelay, refuses, nothing, ann, "bob"), "after": world(maxEncounterDelay, nothing, refuses, ann, "bob")} {
 			if got != alone {
 				t.Errorf("if he %s %s the reports, she finds\n%s\nwant\n%s", name, when, got, alone)
 			}
@@ -128,25 +128,25 @@ func TestAMeetingThatIsNotToldLooksLikeNone(t *testing.T) {
 	}
 }
 
-func TestAWaveThatIsNotAnsweredIsNotNoticed(t *testing.T) {
+func TestEncounters_UnansweredWaveIsInvisible(t *testing.T) {
 	s := newServer(t)
-	s.wantsEncounters(ann, "bob")
-	s.phonesSay(ann, "bob")
-	s.passes(toldBy)
-	before := s.knowsOfEncounters(ann)
+	s.enableEncounters(ann, "bob")
+	s.reportEncounter(ann, "bob")
+	s.Wait(maxEncounterDelay)
+	before := s.observeEncounters(ann)
 	do[*pb.WaveResponse](s, caller(1, "bob"), "Encounters.Wave", &pb.WaveRequest{UserId: ann})
-	if after := s.knowsOfEncounters(ann); after != before {
+	if after := s.observeEncounters(ann); after != before {
 		t.Errorf("after his wave she finds\n%s\nwant\n%s", after, before)
 	}
 }
 
-func TestAMutualWaveLetsSomebodyWriteForAsLongAsTheEncounterIsShown(t *testing.T) {
+func TestEncounters_MutualWaveAllowsMessagesUntilExpiry(t *testing.T) {
 	me := caller(1, ann)
 	for name, ends := range map[string]func(*server){
-		"forgotten":    func(s *server) { s.try(me, "Encounters.Forget", &pb.ForgetEncounterRequest{UserId: "bob"}) },
-		"time is over": func(s *server) { s.passes(14 * 24 * time.Hour) },
+		"forgotten":    func(s *server) { s.Try(me, "Encounters.Forget", &pb.ForgetEncounterRequest{UserId: "bob"}) },
+		"time is over": func(s *server) { s.Wait(14 * 24 * time.Hour) },
 		"left out": func(s *server) {
-			s.try(me, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
+			s.Try(me, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
 		},
 	} {
 		s := newServer(t)
@@ -156,9 +156,9 @@ func TestAMutualWaveLetsSomebodyWriteForAsLongAsTheEncounterIsShown(t *testing.T
 				may = append(may, user.May(v, user.Requester{Caller: caller(1, "bob")}, pb.Act_SEND_MESSAGE).Allowed)
 			})
 		}
-		s.wantsEncounters(ann, "bob")
-		s.phonesSay(ann, "bob")
-		s.passes(toldBy)
+		s.enableEncounters(ann, "bob")
+		s.reportEncounter(ann, "bob")
+		s.Wait(maxEncounterDelay)
 		do[*pb.WaveResponse](s, caller(1, "bob"), "Encounters.Wave", &pb.WaveRequest{UserId: ann})
 		look()
 		do[*pb.WaveResponse](s, me, "Encounters.Wave", &pb.WaveRequest{UserId: "bob"})
@@ -170,7 +170,7 @@ func TestAMutualWaveLetsSomebodyWriteForAsLongAsTheEncounterIsShown(t *testing.T
 	}
 }
 
-func TestPeopleWhoMeetDailyAreToldOnceUnlessTheyAreFriends(t *testing.T) {
+func TestEncounters_DailyEncounterNotifiesOnceUnlessFriends(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		every   int // days
@@ -178,7 +178,7 @@ func TestPeopleWhoMeetDailyAreToldOnceUnlessTheyAreFriends(t *testing.T) {
 		want    []int // the days of the meetings that are told
 	}{{"colleagues", 1, false, []int{0}}, {"friends", 1, true, []int{0, 7, 14}}, {"twice a week", 3, false, []int{0, 9, 18}}} {
 		s := newServer(t)
-		s.wantsEncounters(ann, "bob")
+		s.enableEncounters(ann, "bob")
 		if c.friends {
 			do[*pb.AskFriendResponse](s, caller(1, ann), "Friends.Ask", &pb.AskFriendRequest{UserId: "bob"})
 			do[*pb.AskFriendResponse](s, caller(1, "bob"), "Friends.Ask", &pb.AskFriendRequest{UserId: ann})
@@ -186,9 +186,9 @@ func TestPeopleWhoMeetDailyAreToldOnceUnlessTheyAreFriends(t *testing.T) {
 		var told []int
 		for day := 0; day < 20; day += c.every {
 			part := uint32(meeting.PartOf(s.Now()))
-			s.phonesSay(ann, "bob")
-			s.passes(time.Duration(c.every) * 24 * time.Hour)
-			if met := s.hasMet(ann); len(met) == 1 && met[0].Part == part {
+			s.reportEncounter(ann, "bob")
+			s.Wait(time.Duration(c.every) * 24 * time.Hour)
+			if met := s.encounters(ann); len(met) == 1 && met[0].Part == part {
 				told = append(told, day)
 			}
 		}
@@ -202,7 +202,7 @@ func TestPeopleWhoMeetDailyAreToldOnceUnlessTheyAreFriends(t *testing.T) {
 func (s *server) rowsOfEncounters() map[string]int {
 	found := map[string]int{}
 	_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // A model does not fail.
-		name, _ := s.reg.TableOf(key)
+		name, _ := s.Registry.TableOf(key)
 		if slices.Contains([]string{"ReportedWords", "WaitingWord", "Meeting", "MeetingLead", "Encounter", "MutualWave"}, name) {
 			found[name]++
 		}
@@ -223,30 +223,30 @@ func (s *server) rowsOfPair(a, b string) (n int) {
 	return n
 }
 
-func TestNothingIsLeftOfEncounters(t *testing.T) {
-	t.Run("of who keeps them", func(t *testing.T) { nothingIsLeftOf(t, ann) })
-	t.Run("of the other", func(t *testing.T) { nothingIsLeftOf(t, "zoe") })
+func TestEncounters_LeaveNoRows(t *testing.T) {
+	t.Run("of who keeps them", func(t *testing.T) { checkNoEncounterRows(t, ann) })
+	t.Run("of the other", func(t *testing.T) { checkNoEncounterRows(t, "zoe") })
 }
 
-func nothingIsLeftOf(t *testing.T, ann string) {
+func checkNoEncounterRows(t *testing.T, ann string) {
 	me := caller(1, ann)
 	for name, ends := range map[string]func(*server){
-		"withdrawn":    func(s *server) { s.try(me, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "encounters"}) },
-		"a minor":      func(s *server) { s.turnsOutAMinor(me) },
-		"time is over": func(s *server) { s.passes(14*24*time.Hour + 7*time.Hour) },
+		"withdrawn":    func(s *server) { s.Try(me, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "encounters"}) },
+		"a minor":      func(s *server) { s.correctToMinor(me) },
+		"time is over": func(s *server) { s.Wait(14*24*time.Hour + 7*time.Hour) },
 		"erased": func(s *server) {
 			s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
-			s.deleteAccount(me)
+			s.DeleteAccount(me)
 		},
 	} {
 		s := newServer(t)
-		s.wantsEncounters(ann, "bob", "cat")
-		s.phonesSay(ann, "bob")
-		s.passes(toldBy)
-		s.try(me, "Encounters.Wave", &pb.WaveRequest{UserId: "bob"})
-		s.try(caller(1, "bob"), "Encounters.Wave", &pb.WaveRequest{UserId: ann})
-		s.phonesSay(ann, "cat") // They have not been told yet.
-		s.phonesSay(ann)
+		s.enableEncounters(ann, "bob", "cat")
+		s.reportEncounter(ann, "bob")
+		s.Wait(maxEncounterDelay)
+		s.Try(me, "Encounters.Wave", &pb.WaveRequest{UserId: "bob"})
+		s.Try(caller(1, "bob"), "Encounters.Wave", &pb.WaveRequest{UserId: ann})
+		s.reportEncounter(ann, "cat") // They have not been told yet.
+		s.reportEncounter(ann)
 		if before := s.rowsOfEncounters(); len(before) != 6 {
 			t.Fatalf("the tables have %v, want rows in all six", before)
 		}
@@ -259,7 +259,7 @@ func nothingIsLeftOf(t *testing.T, ann string) {
 		left := s.rowsOfEncounters()
 		// The others keep what they have reported, and she how much it was, in two parts.
 		left["ReportedWords"] -= map[string]int{"withdrawn": 4, "a minor": 4, "erased": 2}[name]
-		if n := s.rowsWith("0000000000"); n != map[bool]int{false: 2}[name == "time is over"] {
+		if n := s.CountRowsWith("0000000000"); n != map[bool]int{false: 2}[name == "time is over"] {
 			t.Errorf("%s: %d rows have words, want only those of the others", name, n)
 		}
 		if n := s.rowsOfPair(ann, "bob") + s.rowsOfPair(ann, "cat"); n > 0 {
@@ -273,26 +273,26 @@ func nothingIsLeftOf(t *testing.T, ann string) {
 	}
 }
 
-func TestToWithdrawDeletesTheMeetingsWithManyPeople(t *testing.T) {
+func TestEncounters_WithdrawalDeletesManyEncounters(t *testing.T) {
 	s := newServer(t)
-	s.wantsEncounters("mia")
+	s.enableEncounters("mia")
 	for c := 'a'; c < 'u'; c++ {
-		s.wantsEncounters(string(c))
-		s.phonesSay("mia", string(c))
+		s.enableEncounters(string(c))
+		s.reportEncounter("mia", string(c))
 	}
-	s.passes(toldBy)
-	met := len(s.hasMet("mia"))
+	s.Wait(maxEncounterDelay)
+	met := len(s.encounters("mia"))
 	do[*pb.WithdrawConsentResponse](s, caller(1, "mia"), "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "encounters"})
 	if left := s.rowsOfEncounters(); met != 20 || len(left) != 1 || left["ReportedWords"] != 21 {
 		t.Errorf("she has met %d, and the tables have %v; want 20, and only what was reported", met, left)
 	}
 }
 
-func TestAWordThatNobodyElseSaysIsGoneWithinTwoDays(t *testing.T) {
+func TestEncounters_UnmatchedTokenExpiresInTwoDays(t *testing.T) {
 	for hours := range 4 { // A day has four parts, and three steps in which rows are deleted.
 		s := newServer(t)
-		s.passes(time.Duration(hours) * meeting.PartLength)
-		s.wantsEncounters(ann, "bob")
+		s.Wait(time.Duration(hours) * meeting.PartLength)
+		s.enableEncounters(ann, "bob")
 		part := meeting.PartOf(s.Now()) + 1
 		report := func(user, word string) {
 			do[*pb.ReportMeetingsResponse](s, caller(1, user), "Encounters.Report", &pb.ReportMeetingsRequest{Part: uint32(part), Words: [][]byte{[]byte(word)}})
@@ -300,43 +300,43 @@ func TestAWordThatNobodyElseSaysIsGoneWithinTwoDays(t *testing.T) {
 		began := s.Now()
 		report(ann, "ann and bob meet")
 		report(ann, "nobody else says")
-		s.passes(part.End().Add(24*time.Hour - time.Minute).Sub(s.Now()))
+		s.Wait(part.End().Add(24*time.Hour - time.Minute).Sub(s.Now()))
 		report("bob", "ann and bob meet")
-		s.passes(began.Add(48 * time.Hour).Sub(s.Now()))
-		if left := s.rowsOfEncounters(); left["WaitingWord"]+left["ReportedWords"] != 0 || len(s.hasMet(ann)) != 1 {
-			t.Errorf("after two days the tables have %v, and she has met %v", left, s.hasMet(ann))
+		s.Wait(began.Add(48 * time.Hour).Sub(s.Now()))
+		if left := s.rowsOfEncounters(); left["WaitingWord"]+left["ReportedWords"] != 0 || len(s.encounters(ann)) != 1 {
+			t.Errorf("after two days the tables have %v, and she has met %v", left, s.encounters(ann))
 		}
 	}
 }
 
-func TestAReportOfTenThousandWordsChangesNothing(t *testing.T) {
+func TestEncounters_OversizedReportChangesNothing(t *testing.T) {
 	s := newServer(t)
-	s.wantsEncounters(ann)
+	s.enableEncounters(ann)
 	req := &pb.ReportMeetingsRequest{Part: uint32(meeting.PartOf(s.Now()))}
 	for i := range 10_000 {
 		req.Words = append(req.Words, fmt.Appendf(nil, "%016d", i))
 	}
-	if _, refused := s.try(caller(1, ann), "Encounters.Report", req); refused == nil || refused.Code != entity.TooLarge || len(s.rowsOfEncounters()) > 0 {
+	if _, refused := s.Try(caller(1, ann), "Encounters.Report", req); refused == nil || refused.Code != entity.TooLarge || len(s.rowsOfEncounters()) > 0 {
 		t.Errorf("the refusal is %v, and the tables have %v", refused, s.rowsOfEncounters())
 	}
 }
 
-func TestAWithdrawalDoesNotResetTheLimitOfWords(t *testing.T) {
+func TestEncounters_WithdrawalDoesNotResetQuota(t *testing.T) {
 	s := newServer(t)
-	s.wantsEncounters(ann)
+	s.enableEncounters(ann)
 	for range meeting.MaxWords {
-		s.phonesSay(ann)
+		s.reportEncounter(ann)
 	}
 	do[*pb.WithdrawConsentResponse](s, caller(1, ann), "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "encounters"})
-	s.wantsEncounters(ann)
+	s.enableEncounters(ann)
 	req := &pb.ReportMeetingsRequest{Part: uint32(meeting.PartOf(s.Now())), Words: [][]byte{[]byte("a word too many.")}}
-	if _, refused := s.try(caller(1, ann), "Encounters.Report", req); refused == nil || refused.Code != entity.TooLarge {
+	if _, refused := s.Try(caller(1, ann), "Encounters.Report", req); refused == nil || refused.Code != entity.TooLarge {
 		t.Errorf("the refusal is %v, want too_large", refused)
 	}
 }
 
 // Whom people meet is used for nothing else: no recommendation, no search and no advertisement can read it.
-func TestOnlyEncountersReadTheirTables(t *testing.T) {
+func TestEncounters_TablesHaveNoOtherReader(t *testing.T) {
 	key := regexp.MustCompile(`\b(ReportedWords|WaitingWord|Meeting|MeetingLead|Encounter)Key\b`)
 	root, readers := os.DirFS("../.."), map[string]bool{}
 	err := fs.WalkDir(root, ".", func(path string, d fs.DirEntry, err error) error {
@@ -358,16 +358,16 @@ func TestOnlyEncountersReadTheirTables(t *testing.T) {
 }
 
 // The wave arrives after bob has forgotten ann and met her anew, which here is that only his tell is late.
-func TestAWaveDoesNotOutliveTheEncounterOfWhoWaved(t *testing.T) {
+func TestEncounters_WaveDoesNotOutliveSendersEncounter(t *testing.T) {
 	s, me, bob := newServer(t), caller(1, ann), caller(1, "bob")
-	s.wantsEncounters(ann, "bob")
-	s.phonesSay(ann, "bob")
-	s.passes(toldBy)
-	part := s.hasMet(ann)[0].Part
+	s.enableEncounters(ann, "bob")
+	s.reportEncounter(ann, "bob")
+	s.Wait(maxEncounterDelay)
+	part := s.encounters(ann)[0].Part
 	do[*pb.WaveResponse](s, me, "Encounters.Wave", &pb.WaveRequest{UserId: "bob"})
-	s.callInside(me, "Encounters.Unlearn", &pb.UnlearnEncounterRequest{User: bob.Number})
-	s.callInside(me, "Encounters.Learn", &pb.LearnEncounterRequest{UserId: "bob", Part: part})
+	s.CallInternal(me, "Encounters.Unlearn", &pb.UnlearnEncounterRequest{User: bob.Number})
+	s.CallInternal(me, "Encounters.Learn", &pb.LearnEncounterRequest{UserId: "bob", Part: part})
 	if do[*pb.WaveResponse](s, bob, "Encounters.Wave", &pb.WaveRequest{UserId: ann}).Both {
-		t.Errorf("he is told that both have waved, and she has %v", s.hasMet(ann))
+		t.Errorf("he is told that both have waved, and she has %v", s.encounters(ann))
 	}
 }

@@ -11,66 +11,66 @@ import (
 
 // An app may give the id of an erased person to somebody else, who must be a stranger to everybody.
 
-// succeed erases somebody, and signs up the next person with their id.
-func (s *server) succeed(c entity.Caller) {
-	s.t.Helper()
+// reuseID erases somebody, and signs up the next person with their id.
+func (s *server) reuseID(c entity.Caller) {
+	s.T.Helper()
 	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
-	s.deleteAccount(c)
-	s.after(31 * 24 * time.Hour)
-	if out := s.callInside(c, "Devices.Connect", &pb.ConnectDeviceRequest{IssuedAt: s.Now().Unix(), PhoneNumber: bobsNumber}); out.Err != nil {
-		s.t.Fatal(out.Err)
+	s.DeleteAccount(c)
+	s.WaitAndSettle(31 * 24 * time.Hour)
+	if out := s.CallInternal(c, "Devices.Connect", &pb.ConnectDeviceRequest{IssuedAt: s.Now().Unix(), PhoneNumber: bobsNumber}); out.Err != nil {
+		s.T.Fatal(out.Err)
 	}
 }
 
 const bobsNumber = 15550000001
 
-func TestASuccessorIsNoContactAndNoException(t *testing.T) {
+func TestErasure_SuccessorIsNoContactOrException(t *testing.T) {
 	s := newServer(t)
-	ann, bob, cid := s.signUp("ann"), s.signUp("bob"), s.signUp("cid")
+	ann, bob, cid := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cid")
 	do[*pb.SaveContactResponse](s, ann, "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Grandpa"})
 	do[*pb.SaveContactResponse](s, cid, "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Grandpa"})
 	do[*pb.ExceptPrivacyResponse](s, cid, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEND_MESSAGE, UserIds: []string{"bob"}, Rule: pb.ExceptPrivacyRequest_ALLOWED})
 	do[*pb.RemoveContactResponse](s, cid, "Contacts.Remove", &pb.RemoveContactRequest{UserId: "bob"})
-	s.succeed(bob)
+	s.reuseID(bob)
 	for _, other := range []entity.Caller{ann, cid} {
 		if s.card(bob, other, 0).MayWrite {
 			t.Errorf("the next bob may write to %s", other.User)
 		}
 	}
-	if s.rowsWith("Grandpa") > 0 {
+	if s.CountRowsWith("Grandpa") > 0 {
 		t.Error("the name that ann gave the erased person is still stored")
 	}
 }
 
-func TestASuccessorHasToAskBeforeTheyWrite(t *testing.T) {
+func TestErasure_SuccessorNeedsMessageRequest(t *testing.T) {
 	for rule, want := range map[pb.Audience]int{pb.Audience_ACQUAINTED: 1, pb.Audience_NOBODY: 0} {
 		s := newServer(t)
-		ann, bob := s.signUp("ann"), s.signUp("bob")
-		chat := s.openDirect(ann, bob)
+		ann, bob := s.SignUp("ann"), s.SignUp("bob")
+		chat := s.OpenDirect(ann, bob)
 		do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: rule})
-		s.succeed(bob)
+		s.reuseID(bob)
 		if s.dialogs(ann)[0].Peer == "bob" {
 			t.Error("the old chat has the name of the next bob")
 		}
 		do[*pb.OpenDirectResponse](s, bob, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"})
-		s.send(bob, chat, "it is me")
-		requests, _ := s.lists(ann, &pb.ListDialogsRequest{Requests: true})
+		s.Send(bob, chat, "it is me")
+		requests, _ := s.listAllDialogs(ann, &pb.ListDialogsRequest{Requests: true})
 		if len(requests) != want || len(s.texts(ann, chat)) != want || s.card(bob, ann, chat).MayInvite {
 			t.Errorf("%s: ann has %d requests and reads %q; bob sees %v", rule, len(requests), s.texts(ann, chat), s.card(bob, ann, chat))
 		}
-		s.openDirect(ann, bob)
+		s.OpenDirect(ann, bob)
 		if s.dialogs(ann)[0].Peer != "bob" || !s.card(bob, ann, 0).MayInvite {
 			t.Errorf("%s: after ann has opened the chat, it is %v", rule, s.dialogs(ann))
 		}
 	}
 }
 
-func TestAnAddressBookLosesAnErasedPersonAndFindsTheirNumberOnlyAfterANewImport(t *testing.T) {
+func TestErasure_AddressBookNeedsNewImport(t *testing.T) {
 	s := newServer(t)
-	s.limit("found_by_number", true)
-	ann, bob := s.signUp("ann"), caller(1, "bob")
+	s.SetLimit("found_by_number", true)
+	ann, bob := s.SignUp("ann"), caller(1, "bob")
 	contacts := func() []*pb.SavedContact {
-		s.after(24 * time.Hour)
+		s.WaitAndSettle(24 * time.Hour)
 		s.signIn(ann, 0)
 		return do[*pb.ListContactsResponse](s, ann, "Contacts.List", &pb.ListContactsRequest{}).Contacts
 	}
@@ -78,7 +78,7 @@ func TestAnAddressBookLosesAnErasedPersonAndFindsTheirNumberOnlyAfterANewImport(
 	do[*pb.GiveConsentResponse](s, ann, "Consents.Give", &pb.GiveConsentRequest{Purpose: "contacts", Version: 1})
 	do[*pb.ImportContactsResponse](s, ann, "Contacts.Import", &pb.ImportContactsRequest{Contacts: []*pb.PhoneContact{{PhoneNumber: "+15550000001", FirstName: "Bob"}}})
 	before := contacts()
-	s.deleteAccount(bob)
+	s.DeleteAccount(bob)
 	after := contacts()
 	s.signIn(caller(1, "robert"), bobsNumber)
 	if again := contacts(); len(before) != 1 || len(after) != 0 || len(again) != 0 {
@@ -90,44 +90,44 @@ func TestAnAddressBookLosesAnErasedPersonAndFindsTheirNumberOnlyAfterANewImport(
 	}
 }
 
-// succeeded returns a chat of ann's with somebody who is erased, and whose successor has opened it.
-func succeeded(t *testing.T, before func(s *server, ann entity.Caller, chat uint64)) (s *server, ann, bob entity.Caller, chat uint64) {
+// newSuccessorChat returns a chat of ann's with somebody who is erased, and whose successor has opened it.
+func newSuccessorChat(t *testing.T, before func(s *server, ann entity.Caller, chat uint64)) (s *server, ann, bob entity.Caller, chat uint64) {
 	s = newServer(t)
-	ann, bob = s.signUp("ann"), s.signUp("bob")
-	chat = s.openDirect(ann, bob)
-	s.send(ann, chat, "to the first bob")
+	ann, bob = s.SignUp("ann"), s.SignUp("bob")
+	chat = s.OpenDirect(ann, bob)
+	s.Send(ann, chat, "to the first bob")
 	before(s, ann, chat)
-	s.succeed(bob)
+	s.reuseID(bob)
 	do[*pb.OpenDirectResponse](s, bob, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"})
-	s.send(bob, chat, "it is me")
+	s.Send(bob, chat, "it is me")
 	return s, ann, bob, chat
 }
 
-func TestASuccessorGetsNothingThatWasScheduled(t *testing.T) {
-	s, ann, bob, chat := succeeded(t, func(s *server, ann entity.Caller, chat uint64) {
-		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: say("happy birthday"), At: s.Now().Add(40 * 24 * time.Hour).UnixMilli()})
+func TestErasure_SuccessorGetsNoScheduledMessage(t *testing.T) {
+	s, ann, bob, chat := newSuccessorChat(t, func(s *server, ann entity.Caller, chat uint64) {
+		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: textContent("happy birthday"), At: s.Now().Add(40 * 24 * time.Hour).UnixMilli()})
 	})
-	s.after(10 * 24 * time.Hour)
-	if got := s.texts(bob, chat); len(got) != 1 || s.card(bob, ann, 0).MayWrite || s.rowsWith("happy birthday") > 0 {
+	s.WaitAndSettle(10 * 24 * time.Hour)
+	if got := s.texts(bob, chat); len(got) != 1 || s.card(bob, ann, 0).MayWrite || s.CountRowsWith("happy birthday") > 0 {
 		t.Errorf("the next bob reads %q and sees %v", got, s.card(bob, ann, 0))
 	}
 }
 
-func TestASuccessorClearsOnlyWhatTheyCouldRead(t *testing.T) {
-	s, ann, bob, chat := succeeded(t, func(*server, entity.Caller, uint64) {})
-	s.with(clearing)
+func TestErasure_SuccessorClearsOnlyReadableMessages(t *testing.T) {
+	s, ann, bob, chat := newSuccessorChat(t, func(*server, entity.Caller, uint64) {})
+	s.with(clearingPolicy)
 	for range 2 {
 		do[*pb.ClearDirectResponse](s, bob, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: chat})
 		if hers, his := s.texts(ann, chat), s.texts(bob, chat); !slices.Equal(hers, []string{"to the first bob"}) || len(his) > 0 {
 			t.Errorf("ann reads %q and the next bob %q, want only her old message for her", hers, his)
 		}
-		s.send(ann, chat, "who are you?")
+		s.Send(ann, chat, "who are you?")
 	}
 	s.verify("after the successor has cleared")
 }
 
-func TestWhoDeclinesASuccessorKeepsTheOldChat(t *testing.T) {
-	s, ann, _, chat := succeeded(t, func(*server, entity.Caller, uint64) {})
+func TestErasure_DecliningSuccessorKeepsOldChat(t *testing.T) {
+	s, ann, _, chat := newSuccessorChat(t, func(*server, entity.Caller, uint64) {})
 	do[*pb.DeclineDirectResponse](s, ann, "Directs.Decline", &pb.DeclineDirectRequest{ConversationId: chat})
 	if got := s.dialogs(ann); len(got) != 1 || got[0].Peer == "bob" {
 		t.Errorf("ann has %v, want the chat with a deleted account", got)
@@ -138,42 +138,42 @@ func TestWhoDeclinesASuccessorKeepsTheOldChat(t *testing.T) {
 	}
 }
 
-func TestASuccessorProtectsNothingFromBeforeTheirTime(t *testing.T) {
+func TestErasure_SuccessorProtectsNoOlderMessage(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
-	chat := s.openDirect(ann, bob)
-	old := s.send(ann, chat, "mine")
-	s.succeed(bob)
-	s.openDirect(bob, ann)
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	chat := s.OpenDirect(ann, bob)
+	old := s.Send(ann, chat, "mine")
+	s.reuseID(bob)
+	s.OpenDirect(bob, ann)
 	s.protect(bob, chat, true)
-	if before, since := s.forwards(ann, chat, old), s.forwards(ann, chat, s.send(bob, chat, "new")); !before || since {
+	if before, since := s.canForward(ann, chat, old), s.canForward(ann, chat, s.Send(bob, chat, "new")); !before || since {
 		t.Errorf("ann forwards the old message: %v, the new one: %v; want only the old one", before, since)
 	}
 }
 
-func TestAFriendRequestEndsWithThePersonWhoWasAsked(t *testing.T) {
+func TestErasure_EndsIncomingFriendRequests(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	do[*pb.AskFriendResponse](s, ann, "Friends.Ask", &pb.AskFriendRequest{UserId: "bob"})
 	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
-	s.deleteAccount(bob)
+	s.DeleteAccount(bob)
 	if got := do[*pb.ListFriendRequestsResponse](s, ann, "Friends.Requests", &pb.ListFriendRequestsRequest{}).Requests; len(got) > 0 {
 		t.Errorf("ann has the requests %v", got)
 	}
 }
 
-func TestTheOldChatStaysInItsListUntilASuccessorWrites(t *testing.T) {
+func TestErasure_OldChatStaysListedUntilSuccessorWrites(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
-	chat := s.openDirect(ann, bob)
-	s.send(ann, chat, "mine")
-	s.succeed(bob)
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	chat := s.OpenDirect(ann, bob)
+	s.Send(ann, chat, "mine")
+	s.reuseID(bob)
 	do[*pb.OpenDirectResponse](s, bob, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"})
 	if got := s.dialogs(ann); len(got) != 1 || got[0].Peer == "bob" {
 		t.Errorf("ann has the chats %v, want the old one", got)
 	}
-	s.send(bob, chat, "it is me")
-	if requests, _ := s.lists(ann, &pb.ListDialogsRequest{Requests: true}); len(requests) != 1 || len(s.dialogs(ann)) > 0 {
+	s.Send(bob, chat, "it is me")
+	if requests, _ := s.listAllDialogs(ann, &pb.ListDialogsRequest{Requests: true}); len(requests) != 1 || len(s.dialogs(ann)) > 0 {
 		t.Errorf("ann has %d requests and the chats %v, want only a request", len(requests), s.dialogs(ann))
 	}
 }

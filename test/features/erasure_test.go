@@ -12,16 +12,16 @@ import (
 	"kith/actors/policy"
 )
 
-// agreeable answers all questions that go outside of the server.
-type agreeable struct{}
+// fakeApprover answers all questions that go outside of the server.
+type fakeApprover struct{}
 
-func (agreeable) Answer(q *entity.PendingAsk, done func()) {
+func (fakeApprover) Answer(q *entity.PendingAsk, done func()) {
 	q.Answer(q.Method.NewReply(), nil)
 	go done() // It ends when done returns.
 }
 
 // settle waits until every call and every tell has had its effect.
-func (c *multitude) settle() {
+func (c *hostFixture) settle() {
 	c.Helper()
 	for !c.host.Settled() {
 		select {
@@ -33,7 +33,7 @@ func (c *multitude) settle() {
 }
 
 // erase erases a person and waits until all have forgotten them.
-func (c *multitude) erase(i int) {
+func (c *hostFixture) erase(i int) {
 	began := time.Now()
 	must[*pb.DeleteAccountResponse](c, c.person(i), "Accounts.Delete", &pb.DeleteAccountRequest{UserId: c.person(i).User})
 	c.settle()
@@ -41,29 +41,29 @@ func (c *multitude) erase(i int) {
 }
 
 // Others go on as before in the group of an erased owner, however many they are.
-func TestTheOwnerOfManyThousandsIsErased(t *testing.T) {
-	c := newMultitude(t)
-	club := c.open("club", *members)
-	must[*pb.SendResponse](c, c.person(0), "Messages.Send", &pb.SendRequest{ConversationId: club, Content: say("welcome")})
+func TestErasure_OwnerOfLargeGroup(t *testing.T) {
+	c := newHostFixture(t)
+	club := c.createGroup("club", *members)
+	must[*pb.SendResponse](c, c.person(0), "Messages.Send", &pb.SendRequest{ConversationId: club, Content: textContent("welcome")})
 	c.erase(0)
 	group := must[*pb.GetGroupResponse](c, c.person(1), "Groups.Get", &pb.GetGroupRequest{ConversationId: club})
 	if group.Role != pb.Role_OWNER || int(group.Members) != *members-1 {
 		t.Errorf("the first who joined is %s of %d members, want the owner of %d", group.Role, group.Members, *members-1)
 	}
-	c.recount()
+	c.verify()
 }
 
 var dialogs = flag.Int("dialogs", 700, "how many people know the person who is erased")
 
 // Somebody who knows thousands of people is forgotten by all of them, in pages.
-func TestEveryPlaceForgetsAnErasedPerson(t *testing.T) {
-	c := newMultitude(t)
+func TestErasure_ReachesEveryConversation(t *testing.T) {
+	c := newHostFixture(t)
 	for i := 1; i <= *dialogs; i++ {
 		must[*pb.OpenDirectResponse](c, c.person(i), "Directs.Open", &pb.OpenDirectRequest{UserId: "person0"})
 	}
 	c.settle()
 	c.erase(0)
-	c.recount() // It finds every row about an erased person.
+	c.verify() // It finds every row about an erased person.
 	view := c.db.Snapshot()
 	defer view.Close() //nolint:errcheck // The store is in memory.
 	rows := 0
@@ -82,140 +82,140 @@ func TestEveryPlaceForgetsAnErasedPerson(t *testing.T) {
 	}
 }
 
-func TestAGroupStaysProtectedWhenAFormerAdminIsErased(t *testing.T) {
+func TestErasure_GroupStaysProtectedWithoutFormerAdmin(t *testing.T) {
 	s := newServer(t)
-	team, all := s.joined(3)
+	team, all := s.createGroupOfSize(3)
 	do[*pb.SetRoleResponse](s, all[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: team, UserId: all[1].User, Role: pb.Role_ADMIN})
 	for _, admin := range []entity.Caller{all[1], all[0]} {
 		do[*pb.SetProtectedResponse](s, admin, "Modes.SetProtected", &pb.SetProtectedRequest{ConversationId: team, On: true})
 	}
 	do[*pb.RemoveResponse](s, all[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: team, UserId: all[1].User})
-	seq := s.send(all[0], team, "secret")
-	s.deleteAccount(all[1])
-	if _, refused := s.try(all[2], "Messages.Forward", &pb.ForwardRequest{ConversationId: team, ToConversationId: s.openGroup(all[2]), Seqs: []uint64{seq}}); refused == nil {
+	seq := s.Send(all[0], team, "secret")
+	s.DeleteAccount(all[1])
+	if _, refused := s.Try(all[2], "Messages.Forward", &pb.ForwardRequest{ConversationId: team, ToConversationId: s.CreateGroup(all[2]), Seqs: []uint64{seq}}); refused == nil {
 		t.Error("a message of a protected group was forwarded, want a refusal")
 	}
 }
 
-func TestAGroupOutlivesItsOwnerAfterItsFirstMembersHaveLeft(t *testing.T) {
+func TestErasure_GroupOutlivesOwnerAndFirstMembers(t *testing.T) {
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
-	team := s.openGroup(alice)
+	team := s.CreateGroup(alice)
 	for i := range 500 {
 		guest := caller(1, fmt.Sprint("guest", i))
-		s.enter(guest, team)
+		s.Join(guest, team)
 		do[*pb.LeaveResponse](s, guest, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
 	}
-	s.enter(bob, team)
-	s.deleteAccount(alice)
-	if _, refused := s.try(bob, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: say("hello")}); refused != nil {
+	s.Join(bob, team)
+	s.DeleteAccount(alice)
+	if _, refused := s.Try(bob, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: textContent("hello")}); refused != nil {
 		t.Errorf("bob gets %v, want to be the owner", refused)
 	}
 }
 
-func TestCopiesGoWithTheirErasedAuthorAfterBothDeletedTheOriginal(t *testing.T) {
+func TestErasure_DeletesCopiesOfDeletedOriginal(t *testing.T) {
 	s := newServer(t)
-	alice, bob := s.signUp("alice"), s.signUp("bob")
-	ab := s.openDirect(alice, bob)
-	seq := s.send(alice, ab, "tulips")
-	s.forwardTo(bob, ab, s.openGroup(bob), seq)
+	alice, bob := s.SignUp("alice"), s.SignUp("bob")
+	ab := s.OpenDirect(alice, bob)
+	seq := s.Send(alice, ab, "tulips")
+	s.forwardTo(bob, ab, s.CreateGroup(bob), seq)
 	for _, who := range []entity.Caller{alice, bob} {
 		do[*pb.DeleteResponse](s, who, "Messages.Delete", &pb.DeleteRequest{ConversationId: ab, Seqs: []uint64{seq}})
 	}
-	s.deleteAccount(alice)
-	if n := s.rowsWith("tulips"); n != 0 {
+	s.DeleteAccount(alice)
+	if n := s.CountRowsWith("tulips"); n != 0 {
 		t.Errorf("the text is in %d rows, want 0", n)
 	}
 }
 
-func TestCopiesThatStayDoNotNameTheirErasedAuthor(t *testing.T) {
+func TestErasure_KeptCopiesAreAnonymous(t *testing.T) {
 	s := newServer(t)
-	s.limit("account_delete_messages", false)
-	alice, bob := s.signUp("alice"), s.signUp("bob")
-	ab, team := s.openDirect(alice, bob), s.openGroup(bob)
-	s.forwardTo(bob, ab, team, s.send(alice, ab, "tulips"))
-	s.deleteAccount(alice)
+	s.SetLimit("account_delete_messages", false)
+	alice, bob := s.SignUp("alice"), s.SignUp("bob")
+	ab, team := s.OpenDirect(alice, bob), s.CreateGroup(bob)
+	s.forwardTo(bob, ab, team, s.Send(alice, ab, "tulips"))
+	s.DeleteAccount(alice)
 	if page := do[*pb.HistoryResponse](s, bob, "Messages.History", &pb.HistoryRequest{ConversationId: team}); strings.Contains(page.String(), "alice") {
 		t.Errorf("history = %v, want no name", page)
 	}
 }
 
 // A guardian and their ward are erased at the same moment, so each tells the other to forget them.
-func TestTwoErasedPeopleDoNotAnswerEachOtherForEver(t *testing.T) {
+func TestErasure_MutualErasureTerminates(t *testing.T) {
 	s := newServer(t)
-	mum, mia := s.signUp("mum"), s.signUp("mia")
-	s.deleteAccount(mum)
-	s.deleteAccount(mia)
+	mum, mia := s.SignUp("mum"), s.SignUp("mia")
+	s.DeleteAccount(mum)
+	s.DeleteAccount(mia)
 	pol, _ := policy.Profile("dev")
 	tells := []*entity.Tell{{From: mum.Ref(), Number: 100, Call: entity.Call{
-		Method: s.reg.ByName("Accounts.ForgetRelative"), To: mia.Ref(), Caller: mum, Req: &pb.ForgetRelativeRequest{User: mum.Number},
+		Method: s.Registry.ByName("Accounts.ForgetRelative"), To: mia.Ref(), Caller: mum, Req: &pb.ForgetRelativeRequest{User: mum.Number},
 	}}}
 	for n := 0; len(tells) > 0; n++ {
 		if n == 1000 {
 			t.Fatalf("there were %d tells, want an end", n)
 		}
 		m := entity.NewMemory(tells[0].Call.To, func() (entity.Reader, func()) { return s.Rows(), func() {} })
-		tells = m.Receive(s.reg, tells[0], entity.Env{Now: s.Now(), Policy: &pol}).Tells
+		tells = m.Receive(s.Registry, tells[0], entity.Env{Now: s.Now(), Policy: &pol}).Tells
 	}
 }
 
-func TestThePostsOfAChannelGoWithItsLastAdmin(t *testing.T) {
+func TestErasure_DeletesChannelPostsWithLastAdmin(t *testing.T) {
 	s := newServer(t)
-	alice := s.signUp("alice")
+	alice := s.SignUp("alice")
 	news := do[*pb.CreateChannelResponse](s, alice, "Channels.Create", &pb.CreateChannelRequest{Name: "news"}).ConversationId
-	bob := s.signUp("bob")
+	bob := s.SignUp("bob")
 	s.invite(alice, news, "bob")
-	s.enter(bob, news)
-	s.send(alice, news, "tulips")
-	s.deleteAccount(alice)
-	if n := s.rowsWith("tulips"); n != 0 {
+	s.Join(bob, news)
+	s.Send(alice, news, "tulips")
+	s.DeleteAccount(alice)
+	if n := s.CountRowsWith("tulips"); n != 0 {
 		t.Errorf("the text is in %d rows, want 0", n)
 	}
 }
 
-func TestAConversationThatSomebodyNeverHeardOfForgetsThem(t *testing.T) {
+func TestErasure_ReachesConversationUnknownToUser(t *testing.T) {
 	s := newServer(t)
-	alice := s.signUp("alice")
+	alice := s.SignUp("alice")
 	do[*pb.SetPrivacyResponse](s, alice, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: pb.Audience_NOBODY})
-	id := do[*pb.OpenDirectResponse](s, s.signUp("eve"), "Directs.Open", &pb.OpenDirectRequest{UserId: "alice"}).ConversationId
+	id := do[*pb.OpenDirectResponse](s, s.SignUp("eve"), "Directs.Open", &pb.OpenDirectRequest{UserId: "alice"}).ConversationId
 	const members = 0x10
 	key := rowKey(entity.Conversation(1, id), members, pb.MemberKey{User: alice.Number}.AppendTo(nil))
 	_, before, _ := s.Rows().Get(key)
-	s.deleteAccount(alice)
+	s.DeleteAccount(alice)
 	if _, after, _ := s.Rows().Get(key); !before || after {
 		t.Errorf("the member's row exists: before %v, afterwards %v; want only before", before, after)
 	}
 }
 
 // A user and a name are swept at different times. So each of these rows can outlive the row of the user that has led to it.
-func TestAnErasureFindsARowOfANameThatHasOutlivedTheUsersOwn(t *testing.T) {
+func TestErasure_FindsOrphanedUsernameRow(t *testing.T) {
 	for _, c := range []struct {
 		own, other string
 		life       time.Duration
-		begin      func(p *pocket, who string)
+		begin      func(p *pushFixture, who string)
 	}{
-		{"FormerName", "FormerHolder", 7 * 24 * time.Hour, func(p *pocket, who string) {
+		{"FormerName", "FormerHolder", 7 * 24 * time.Hour, func(p *pushFixture, who string) {
 			p.run(who, "Logins.Enter", `first {id: 1 credential {way: MAIL name: "+mail"}} create: true`)
 			p.run(who, "Logins.Keep", `proved {id: 2 credential {way: MAIL name: "+other"}}`)
 		}},
-		{"PushToken", "PushHolder", 270 * 24 * time.Hour, func(p *pocket, who string) {
+		{"PushToken", "PushHolder", 270 * 24 * time.Hour, func(p *pushFixture, who string) {
 			p.register(who, `provider: FCM token: "the-token-of-bob"`)
 		}},
 	} {
 		outlived := false
 		for n := 0; n < 20 && !outlived; n++ { // The time of a sweep depends on the user id.
-			p, who := newPocket(t), fmt.Sprint("canary", n)
+			p, who := newPushFixture(t), fmt.Sprint("canary", n)
 			c.begin(p, who)
-			for p.moveTime(c.life - time.Hour); p.rowsOfTable(c.own) > 0; {
+			for p.moveTime(c.life - time.Hour); p.CountRows(c.own) > 0; {
 				p.moveTime(time.Minute)
 			}
-			outlived = p.rowsOfTable(c.other) > 0
+			outlived = p.CountRows(c.other) > 0
 			p.correctClock(c.life) // With a clock that was ahead, the next sweep is far away.
 			if c.own == "FormerName" {
 				p.run(who, "Logins.Confirm", `proved {id: 3 credential {way: MAIL name: "+other"}}`)
 			}
-			p.deleteAccount(caller(1, who))
-			if p.after(time.Minute); p.rowsOfTable(c.other) > 0 {
+			p.DeleteAccount(caller(1, who))
+			if p.WaitAndSettle(time.Minute); p.CountRows(c.other) > 0 {
 				t.Errorf("the %s of %s is left", c.other, who)
 			}
 		}
@@ -225,21 +225,21 @@ func TestAnErasureFindsARowOfANameThatHasOutlivedTheUsersOwn(t *testing.T) {
 	}
 }
 
-func TestAnErasureThatKeepsMessagesDeletesPostsWhichNobodyCanReadAnyMore(t *testing.T) {
+func TestErasure_DeletesUnreadablePostsEvenIfMessagesAreKept(t *testing.T) {
 	s := newServer(t)
-	s.limit("account_delete_messages", false)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
-	tribe := s.openTribe(bob)
-	s.enter(ann, tribe)
+	s.SetLimit("account_delete_messages", false)
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	tribe := s.createPublicTribe(bob)
+	s.Join(ann, tribe)
 	for kind := pb.Readers_MEMBERS; kind <= pb.Readers_ONLY_ME; kind++ {
 		readers := &pb.Readers{Kind: kind}
 		if kind == pb.Readers_CHOSEN {
 			readers.UserIds = []string{"bob"}
 		}
-		do[*pb.SendResponse](s, ann, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: say("diary for " + kind.String()), Readers: readers})
+		do[*pb.SendResponse](s, ann, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: textContent("diary for " + kind.String()), Readers: readers})
 	}
-	s.deleteAccount(ann)
-	if s.after(time.Hour); s.rowsWith("diary for ") != 1 || s.rowsWith("diary for MEMBERS") != 1 {
-		t.Errorf("%d posts stay, want only that for all members", s.rowsWith("diary for "))
+	s.DeleteAccount(ann)
+	if s.WaitAndSettle(time.Hour); s.CountRowsWith("diary for ") != 1 || s.CountRowsWith("diary for MEMBERS") != 1 {
+		t.Errorf("%d posts stay, want only that for all members", s.CountRowsWith("diary for "))
 	}
 }

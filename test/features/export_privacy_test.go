@@ -23,7 +23,7 @@ import (
 //
 // The comment above the line says why they may know these fields, and that the row exists at all.
 
-func TestEachRowElsewhereIsCopiedOnPurpose(t *testing.T) {
+func TestAllFeatures_DeclareExportedRows(t *testing.T) {
 	lines := map[string][]string{}
 	for _, line := range readSeen(t) {
 		if line.words[0] == "copied" {
@@ -36,7 +36,7 @@ func TestEachRowElsewhereIsCopiedOnPurpose(t *testing.T) {
 		if !entity.ExportedElsewhere(table) {
 			return true
 		}
-		name, fields := string(d.Name()), copiedFields(d)
+		name, fields := string(d.Name()), exportedFields(d)
 		if said, ok := lines[name]; !ok || !slices.Equal(said, fields) {
 			t.Errorf("people's copies have rows of %s that others may write or delete. If neither a field nor the row itself says what somebody else "+
 				"has decided, say why in a .seen file, above the line: copied %s %s", name, name, strings.Join(fields, " "))
@@ -49,7 +49,7 @@ func TestEachRowElsewhereIsCopiedOnPurpose(t *testing.T) {
 	}
 }
 
-func copiedFields(d protoreflect.MessageDescriptor) (names []string) {
+func exportedFields(d protoreflect.MessageDescriptor) (names []string) {
 	for i := range d.Fields().Len() {
 		if f := d.Fields().Get(i); !proto.GetExtension(f.Options(), pb.E_Withheld).(bool) {
 			names = append(names, string(f.Name()))
@@ -60,7 +60,7 @@ func copiedFields(d protoreflect.MessageDescriptor) (names []string) {
 
 // In each case there are several worlds, in which ann decides differently about somebody. The replies that
 // they get are the same in all of them, so their copies must be, too.
-func TestACopyDoesNotTellWhatOthersHaveDecided(t *testing.T) {
+func TestExport_HidesDecisionsOfOthers(t *testing.T) {
 	const (
 		leaves, asks = `they Pages.Unfollow user_id: "ann"`, `they Pages.Follow user_id: "ann"`
 		rests        = ""
@@ -90,12 +90,12 @@ func TestACopyDoesNotTellWhatOthersHaveDecided(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			var first []string
 			for i, steps := range c.worlds {
-				s := newStreet(t)
+				s := newObserverFixture(t)
 				s.act("Pages.Unfollow", `user_id: "follower"`) // A block would end this, which they see.
-				s.play(c.who, steps)
-				if rows := s.copyFor(caller(1, c.who)); i == 0 {
+				s.runSteps(c.who, steps)
+				if rows := s.exportRows(caller(1, c.who)); i == 0 {
 					first = rows
-				} else if found := difference(first, rows); found != "" {
+				} else if found := firstDifference(first, rows); found != "" {
 					t.Errorf("after %q the copy differs from that after %q: %s", steps, c.worlds[0], found)
 				}
 			}
@@ -104,28 +104,28 @@ func TestACopyDoesNotTellWhatOthersHaveDecided(t *testing.T) {
 }
 
 // The numbers of members count everybody who has ever come.
-func TestACopyDoesNotCountEarlierFollowers(t *testing.T) {
+func TestExport_HidesCountOfFormerFollowers(t *testing.T) {
 	copyAfter := func(earlier string) []string {
-		s, me := newStreet(t), caller(1, "contact")
+		s, me := newObserverFixture(t), caller(1, "contact")
 		for _, who := range []string{earlier, me.User} {
-			s.play(who, []string{`they Pages.Follow user_id: "ann"`, `ann Pages.Accept user_id: "$who"`})
+			s.runSteps(who, []string{`they Pages.Follow user_id: "ann"`, `ann Pages.Accept user_id: "$who"`})
 		}
 		do[*pb.ReactResponse](s.server, me, "Reactions.React", &pb.ReactRequest{ConversationId: s.page, Seq: 2, Emoji: []string{"👍"}})
-		return s.copyFor(me)
+		return s.exportRows(me)
 	}
-	if found := difference(copyAfter("follower"), copyAfter("stranger")); found != "" {
+	if found := firstDifference(copyAfter("follower"), copyAfter("stranger")); found != "" {
 		t.Errorf("the copy shows that somebody else has begun to follow: %s", found)
 	}
 }
 
-// play makes calls of ann's and of somebody else. An empty step takes as long as a call.
-func (s *street) play(who string, steps []string) {
-	s.t.Helper()
+// runSteps makes calls of ann's and of somebody else. An empty step takes as long as a call.
+func (s *observerFixture) runSteps(who string, steps []string) {
+	s.T.Helper()
 	for _, step := range steps {
 		words := strings.SplitN(strings.ReplaceAll(step, "$who", who), " ", 3)
 		switch words[0] {
 		case "":
-			s.rest()
+			s.skipCall()
 		case ann:
 			s.act(words[1], words[2])
 		default:
@@ -133,35 +133,35 @@ func (s *street) play(who string, steps []string) {
 		}
 	}
 	if err := s.Advance(time.Minute); err != nil { // Cards count their followers a little later.
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 }
 
-// copyFor returns the rows in somebody's copy of their data. It finds them as package archive does.
-func (s *street) copyFor(me entity.Caller) (all []string) {
+// exportRows returns the rows in somebody's copy of their data. It finds them as package archive does.
+func (s *observerFixture) exportRows(me entity.Caller) (all []string) {
 	out := s.WithView(me, func(v *entity.View) {
 		places, _ := v.RelatedEntities(me.User, nil, 1000)
 		for _, ref := range append(places, me.Ref()) {
 			for next, more := (entity.Key)(nil), true; more; more = next != nil {
 				next = v.Export(ref, next, func(row entity.ExportedRow) {
-					all = append(all, fmt.Sprintf("row %s of %s %v %s", row.Table, ref.Kind, row.Key, plain(row.Row)))
+					all = append(all, fmt.Sprintf("row %s of %s %v %s", row.Table, ref.Kind, row.Key, formatWithoutTokens(row.Row)))
 				})
 			}
 		}
 	})
 	if out.Err != nil {
-		s.t.Fatalf("the copy for %s: %v %s", me.User, out.Err, out.Panic)
+		s.T.Fatalf("the copy for %s: %v %s", me.User, out.Err, out.Panic)
 	}
 	return all
 }
 
-// onlyInTheCopy returns the first difference between two results of look, if their replies and events are equal.
-func onlyInTheCopy(quiet, found []string) string {
+// exportOnlyDifference returns the first difference between two results of look, if their replies and events are equal.
+func exportOnlyDifference(quiet, found []string) string {
 	told := func(lines []string) []string {
 		return slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return strings.HasPrefix(line, "row ") })
 	}
 	if !slices.Equal(told(quiet), told(found)) {
 		return ""
 	}
-	return difference(quiet, found)
+	return firstDifference(quiet, found)
 }

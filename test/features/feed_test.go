@@ -11,19 +11,19 @@ import (
 )
 
 // Many posts have the same millisecond, one place is busy, and long runs of posts are not for the reader.
-func TestThePagesOfAFeedHaveEachPostOnceAndInOrderWhileMoreAreWritten(t *testing.T) {
+func TestFeed_PaginationIsStableDuringWrites(t *testing.T) {
 	s, rng := newServer(t), rand.New(rand.NewPCG(3, 4))
-	reader := s.signUp("reader")
+	reader := s.SignUp("reader")
 	var authors []entity.Caller
 	var places []uint64
 	for i := range 30 {
-		authors = append(authors, s.signUp(fmt.Sprint("author", i)))
-		places = append(places, s.founds(authors[i], &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i)}))
-		s.enter(reader, places[i])
+		authors = append(authors, s.SignUp(fmt.Sprint("author", i)))
+		places = append(places, s.createTribe(authors[i], &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i)}))
+		s.Join(reader, places[i])
 	}
 	want := map[string]bool{}
 	for n := range 900 {
-		i, req := rng.IntN(len(places))*rng.IntN(2), &pb.SendRequest{Content: say(fmt.Sprint(n))}
+		i, req := rng.IntN(len(places))*rng.IntN(2), &pb.SendRequest{Content: textContent(fmt.Sprint(n))}
 		if req.ConversationId = places[i]; n/150 == 2 || rng.IntN(5) == 0 {
 			req.Readers = &pb.Readers{Kind: pb.Readers_ONLY_ME}
 		} else {
@@ -34,7 +34,7 @@ func TestThePagesOfAFeedHaveEachPostOnceAndInOrderWhileMoreAreWritten(t *testing
 	}
 	s.moveTime(time.Minute)
 	last, ties := int64(1<<62), 0
-	for req := (&pb.ListFeedRequest{}); ; s.send(authors[0], places[0], "new") {
+	for req := (&pb.ListFeedRequest{}); ; s.Send(authors[0], places[0], "new") {
 		req.Limit = uint32(rng.IntN(8))
 		page := do[*pb.ListFeedResponse](s, reader, "Feed.List", req)
 		for _, post := range page.Posts {
@@ -56,17 +56,17 @@ func TestThePagesOfAFeedHaveEachPostOnceAndInOrderWhileMoreAreWritten(t *testing
 	}
 }
 
-func TestFeedAndDiscoveryWorkWithTheFewestQueriesThatAPolicyAllows(t *testing.T) {
+func TestFeed_WorksWithinMinimumQueryLimit(t *testing.T) {
 	s := newServer(t)
-	me := s.signUp("reader")
+	me := s.SignUp("reader")
 	for i := range 120 {
-		owner := s.signUp(fmt.Sprint("owner", i))
-		id := s.founds(owner, &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i), Tags: []string{fmt.Sprint("tag", i%10)}})
-		if s.announces(owner, id, "Walk", pb.Readers_PUBLIC); i < 100 {
-			s.enter(me, id)
+		owner := s.SignUp(fmt.Sprint("owner", i))
+		id := s.createTribe(owner, &pb.CreateTribeRequest{Name: fmt.Sprint("Tribe ", i), Tags: []string{fmt.Sprint("tag", i%10)}})
+		if s.createMeetup(owner, id, "Walk", pb.Readers_PUBLIC); i < 100 {
+			s.Join(me, id)
 		}
 	}
-	s.limit("query_asks", 200)
+	s.SetLimit("query_asks", 200)
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
 	feed := do[*pb.ListFeedResponse](s, me, "Feed.List", &pb.ListFeedRequest{})
 	found := do[*pb.DiscoverResponse](s, me, "Discovery.Find", &pb.DiscoverRequest{Words: "walk"})
@@ -77,13 +77,13 @@ func TestFeedAndDiscoveryWorkWithTheFewestQueriesThatAPolicyAllows(t *testing.T)
 }
 
 // No moderator can see such posts, or delete them.
-func TestAFloodOfPostsForOthersDoesNotStarveAFeed(t *testing.T) {
-	d := newDiscussion(t, 3)
+func TestFeed_HiddenFloodDoesNotStarveFeed(t *testing.T) {
+	d := newTribeFixture(t, 3)
 	for i := range 3000 {
 		kind := []pb.Readers_Kind{pb.Readers_ONLY_ME, pb.Readers_FRIENDS}[i%2]
-		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: say("noise"), Readers: &pb.Readers{Kind: kind}})
+		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: textContent("noise"), Readers: &pb.Readers{Kind: kind}})
 		if i == 1500 {
-			d.send(d.people[0], d.tribe, "in between")
+			d.Send(d.people[0], d.tribe, "in between")
 		}
 	}
 	if page := do[*pb.ListFeedResponse](d.server, d.people[2], "Feed.List", &pb.ListFeedRequest{}); len(page.Posts) != 2 || page.Cursor != "" {
@@ -91,18 +91,18 @@ func TestAFloodOfPostsForOthersDoesNotStarveAFeed(t *testing.T) {
 	}
 }
 
-func TestHiddenCommentsDoNotBreakAFeedUnderTheSmallestPolicy(t *testing.T) {
-	d := newDiscussion(t, 10)
+func TestFeed_HiddenCommentsFitMinimumLimits(t *testing.T) {
+	d := newTribeFixture(t, 10)
 	for _, p := range d.people[2:] {
-		d.block(d.people[1], p)
+		d.Block(d.people[1], p)
 	}
 	for range 10 {
-		d.publish(say("look"))
+		d.publish(textContent("look"))
 		for _, p := range d.people[2:] {
-			d.send(p, d.thread, "well")
+			d.Send(p, d.thread, "well")
 		}
 	}
-	d.limit("query_asks", 200)
+	d.SetLimit("query_asks", 200)
 	if page := do[*pb.ListFeedResponse](d.server, d.people[1], "Feed.List", &pb.ListFeedRequest{}); len(page.Posts) != 10 {
 		t.Errorf("the page has %d posts, want 10", len(page.Posts))
 	}

@@ -10,10 +10,10 @@ import (
 	"kith/actors/pb"
 )
 
-func TestAShelfKnowsWhatIsToBeDeletedForLongerThanItsLog(t *testing.T) {
-	s, shelf := newServer(t), entity.Name(1, "shelf 0")
+func TestFiles_PendingDeletionsOutliveBlobIndexLog(t *testing.T) {
+	s, blobIndex := newServer(t), entity.Name(1, "shelf 0")
 	call := func(method string, req entity.Message) proto.Message {
-		out, err := s.Call(&entity.Call{Method: s.reg.ByName(method), To: shelf, Caller: entity.Caller{Tenant: 1}, Req: req})
+		out, err := s.Call(&entity.Call{Method: s.Registry.ByName(method), To: blobIndex, Caller: entity.Caller{Tenant: 1}, Req: req})
 		if err != nil || out.Err != nil {
 			t.Fatal(err, out.Err)
 		}
@@ -25,7 +25,7 @@ func TestAShelfKnowsWhatIsToBeDeletedForLongerThanItsLog(t *testing.T) {
 	if got := call("Files.Discarded", &pb.DiscardedRequest{Seq: 1}).(*pb.DiscardedResponse).Object; got != "the first object" {
 		t.Errorf("after a year the object is %q", got)
 	}
-	if call("Files.Deleted", &pb.ObjectDeletedRequest{Seq: 1}); s.rowsWith("the first object") > 0 {
+	if call("Files.Deleted", &pb.ObjectDeletedRequest{Seq: 1}); s.CountRowsWith("the first object") > 0 {
 		t.Error("a row names it after its deletion")
 	}
 }

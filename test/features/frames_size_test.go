@@ -11,14 +11,14 @@ import (
 )
 
 // A page has at least one item, and that has the last message twice, each time with its quote.
-func TestNoMessageMakesASyncTooLargeForAFrame(t *testing.T) {
+func TestFrames_LargestSyncFits(t *testing.T) {
 	for _, filler := range []string{"\x01", `"`, "\u2028"} {
 		s, alice, eve := newServer(t), caller(1, "alice"), caller(1, "eve")
-		req := &pb.SendRequest{ConversationId: s.openDirect(alice, eve)}
-		_, token, _ := s.syncs(alice, "", &pb.SyncRequest{})
+		req := &pb.SendRequest{ConversationId: s.OpenDirect(alice, eve)}
+		_, token, _ := s.syncAll(alice, "", &pb.SyncRequest{})
 		for n := 24_500; req.Reply == nil; n -= 250 { // The longest one that is accepted.
-			req.Content = custom("x", strings.Repeat(filler, n))
-			if sent, refused := s.try(eve, "Messages.Send", req); refused == nil {
+			req.Content = customContent("x", strings.Repeat(filler, n))
+			if sent, refused := s.Try(eve, "Messages.Send", req); refused == nil {
 				req.Reply = &pb.Reply{Seq: sent.(*pb.SendResponse).Seq}
 			}
 		}
@@ -30,14 +30,14 @@ func TestNoMessageMakesASyncTooLargeForAFrame(t *testing.T) {
 	}
 }
 
-func TestAPageFitsIntoAFrameAsJSON(t *testing.T) {
-	marked := say(strings.Repeat(`"`, 700))
+func TestFrames_JSONPageFits(t *testing.T) {
+	marked := textContent(strings.Repeat(`"`, 700))
 	marked.GetText().Entities = slices.Repeat([]*pb.TextEntity{{Type: "b", Offset: 100, Length: 100}}, 100)
-	for name, content := range map[string]*pb.Content{"control characters": say(strings.Repeat("\x01", 4096)), "entities": marked} {
+	for name, content := range map[string]*pb.Content{"control characters": textContent(strings.Repeat("\x01", 4096)), "entities": marked} {
 		s, alice := newServer(t), caller(1, "alice")
-		team := s.openGroup(alice)
+		team := s.CreateGroup(alice)
 		for range 60 {
-			s.try(alice, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: content})
+			s.Try(alice, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: content})
 		}
 		page, err := wire.AppendJSON(nil, do[*pb.HistoryResponse](s, alice, "Messages.History", &pb.HistoryRequest{ConversationId: team, Limit: 60}))
 		if err != nil || len(page) > 256<<10 {
@@ -46,7 +46,7 @@ func TestAPageFitsIntoAFrameAsJSON(t *testing.T) {
 	}
 }
 
-func TestAPageOfFriendsWithTagsFitsIntoAFrame(t *testing.T) {
+func TestFrames_FriendsPageWithTagsFits(t *testing.T) {
 	const friends = 200
 	s, alice := newServer(t), caller(1, "alice")
 	do[*pb.SetFriendRulesResponse](s, alice, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})

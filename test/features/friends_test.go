@@ -12,7 +12,7 @@ import (
 
 // Five devices send a guess each before the first of them has a reply. The last one is right, but
 // three wrong ones are counted before it.
-func TestGuessesOfSeveralDevicesAtOnceAreLimited(t *testing.T) {
+func TestFriends_ConcurrentGuessesAreLimited(t *testing.T) {
 	s := newServer(t)
 	ann, bob := caller(1, "ann"), caller(1, "bob")
 	do[*pb.SetFriendRulesResponse](s, ann, "Friends.SetRules", &pb.SetFriendRulesRequest{
@@ -25,22 +25,22 @@ func TestGuessesOfSeveralDevicesAtOnceAreLimited(t *testing.T) {
 	var answers []entity.Answers
 	for i, guess := range []string{"red", "green", "white", "black", "blue"} {
 		bob.Device = fmt.Sprint("device", i)
-		call, refused := s.reg.NewCall(s.reg.ByName("Friends.Ask"), bob, &pb.AskFriendRequest{UserId: "ann", RequestId: "1", Answers: []string{guess}})
+		call, refused := s.Registry.NewCall(s.Registry.ByName("Friends.Ask"), bob, &pb.AskFriendRequest{UserId: "ann", RequestId: "1", Answers: []string{guess}})
 		if refused != nil {
 			t.Fatal(refused)
 		}
-		out := memory.Step(s.reg, call, turn)
+		out := memory.Step(s.Registry, call, turn)
 		if len(out.Asks) != 1 {
 			t.Fatalf("the guess %s is not compared: %v", guess, out.Err)
 		}
-		s.reg.Answer(s.Rows(), out.Asks, turn)
+		s.Registry.Answer(s.Rows(), out.Asks, turn)
 		said := entity.Answers{}
 		said.Add(out.Asks)
 		calls, answers = append(calls, call), append(answers, said)
 	}
 	for i, call := range calls {
 		turn.Answers = answers[i]
-		out := memory.Step(s.reg, call, turn)
+		out := memory.Step(s.Registry, call, turn)
 		s.Rows().Commit(out.Writes)
 		reply, _ := out.Reply.(*pb.AskFriendResponse)
 		switch {
@@ -52,13 +52,13 @@ func TestGuessesOfSeveralDevicesAtOnceAreLimited(t *testing.T) {
 	}
 }
 
-func TestWhoAcceptsEverybodyHasNoMoreFriendsThanAllowed(t *testing.T) {
+func TestFriends_AutoAcceptRespectsLimit(t *testing.T) {
 	s := newServer(t)
-	s.limit("max_friends", 2)
-	star := s.signUp("star")
+	s.SetLimit("max_friends", 2)
+	star := s.SignUp("star")
 	do[*pb.SetFriendRulesResponse](s, star, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})
 	for i := range 5 {
-		s.try(caller(1, fmt.Sprint("fan", i)), "Friends.Ask", &pb.AskFriendRequest{UserId: "star"})
+		s.Try(caller(1, fmt.Sprint("fan", i)), "Friends.Ask", &pb.AskFriendRequest{UserId: "star"})
 	}
 	if n := len(do[*pb.ListFriendsResponse](s, star, "Friends.List", &pb.ListFriendsRequest{}).Friends); n != 2 {
 		t.Errorf("star has %d friends, want 2", n)

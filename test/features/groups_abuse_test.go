@@ -10,13 +10,13 @@ import (
 	"kith/actors/pb"
 )
 
-func TestOnePersonAddsAnotherToFewGroups(t *testing.T) {
+func TestGroups_AddsByOneUserAreLimited(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
-	s.openDirect(ann, bob)
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	s.OpenDirect(ann, bob)
 	for range 12 {
-		do[*pb.LeaveResponse](s, ann, "Groups.Leave", &pb.LeaveRequest{ConversationId: s.openGroup(ann)}) // Her own do not count.
-		s.club(bob, "ann")
+		do[*pb.LeaveResponse](s, ann, "Groups.Leave", &pb.LeaveRequest{ConversationId: s.CreateGroup(ann)}) // Her own do not count.
+		s.createClosedGroup(bob, "ann")
 	}
 	if groups := len(s.dialogs(ann)) - 1; groups != 10 || s.invitations(ann) != 2 {
 		t.Errorf("ann is in %d groups and has %d invitations, want 10 and 2", groups, s.invitations(ann))
@@ -28,25 +28,25 @@ func TestOnePersonAddsAnotherToFewGroups(t *testing.T) {
 	if n := len(addedBy()); n != 9 {
 		t.Errorf("ann is offered to leave %d groups, want the other 9", n)
 	}
-	s.after(24 * time.Hour)
-	if s.club(bob, "ann"); len(s.dialogs(ann))-1 != 10 {
+	s.WaitAndSettle(24 * time.Hour)
+	if s.createClosedGroup(bob, "ann"); len(s.dialogs(ann))-1 != 10 {
 		t.Error("a day later bob cannot add her either")
 	}
 }
 
-func TestWhoWasRemovedIsOnlyInvitedAgain(t *testing.T) {
+func TestGroups_RemovedMemberIsInvitedNotAdded(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
-	s.openDirect(ann, bob)
-	group := s.club(bob, "ann")
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	s.OpenDirect(ann, bob)
+	group := s.createClosedGroup(bob, "ann")
 	do[*pb.RemoveResponse](s, bob, "Groups.Remove", &pb.RemoveRequest{ConversationId: group, UserId: "ann"})
 	if got := s.invite(bob, group, "ann"); len(got.Invited) != 1 {
 		t.Errorf("%v: a group that she had muted would be back without that", got)
 	}
-	s.enter(ann, group)
+	s.Join(ann, group)
 }
 
-func TestAnInvitationEndsWhenItCannotBeAccepted(t *testing.T) {
+func TestGroups_UnusableInvitationEnds(t *testing.T) {
 	for name, end := range map[string]func(*server, entity.Caller, uint64){
 		"left": func(s *server, c entity.Caller, id uint64) {
 			do[*pb.LeaveResponse](s, c, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
@@ -54,25 +54,25 @@ func TestAnInvitationEndsWhenItCannotBeAccepted(t *testing.T) {
 		"dissolved it": func(s *server, c entity.Caller, id uint64) {
 			do[*pb.DissolveResponse](s, c, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: id})
 		},
-		"deleted their account": func(s *server, c entity.Caller, _ uint64) { s.deleteAccount(c) },
+		"deleted their account": func(s *server, c entity.Caller, _ uint64) { s.DeleteAccount(c) },
 	} {
 		s := newServer(t)
-		ann, bob := s.signUp("ann"), s.signUp("bob")
-		if end(s, bob, s.club(bob, "ann")); s.invitations(ann) != 0 {
+		ann, bob := s.SignUp("ann"), s.SignUp("bob")
+		if end(s, bob, s.createClosedGroup(bob, "ann")); s.invitations(ann) != 0 {
 			t.Errorf("the invitation stays after the inviter has %s", name)
 		}
 	}
 }
 
-func TestManyAcquaintancesTogetherAddSomebodyToFewGroups(t *testing.T) {
+func TestGroups_AddsByAllUsersAreLimited(t *testing.T) {
 	s := newServer(t)
-	ann := s.signUp("ann")
-	seed := s.openGroup(ann)
+	ann := s.SignUp("ann")
+	seed := s.CreateGroup(ann)
 	for i := range 10 {
-		helper := s.signUp(fmt.Sprint("helper", i))
-		s.enter(helper, seed)
+		helper := s.SignUp(fmt.Sprint("helper", i))
+		s.Join(helper, seed)
 		for range 10 {
-			do[*pb.InviteResponse](s, helper, "Groups.Invite", &pb.InviteRequest{ConversationId: s.club(helper), UserIds: []string{"ann"}, Via: seed})
+			do[*pb.InviteResponse](s, helper, "Groups.Invite", &pb.InviteRequest{ConversationId: s.createClosedGroup(helper), UserIds: []string{"ann"}, Via: seed})
 		}
 	}
 	if n := len(s.dialogs(ann)) - 1; n != 20 {
@@ -80,74 +80,74 @@ func TestManyAcquaintancesTogetherAddSomebodyToFewGroups(t *testing.T) {
 	}
 }
 
-func TestSomebodyInvitesFewStrangersEachDay(t *testing.T) {
+func TestGroups_InvitingStrangersHasDailyQuota(t *testing.T) {
 	s := newServer(t)
-	eve := s.signUp("eve")
+	eve := s.SignUp("eve")
 	invites := func(from int) *entity.Error {
-		req := &pb.InviteRequest{ConversationId: s.club(eve)}
+		req := &pb.InviteRequest{ConversationId: s.createClosedGroup(eve)}
 		for i := range 100 {
 			req.UserIds = append(req.UserIds, fmt.Sprint("stranger", from+i))
 		}
-		_, refused := s.try(eve, "Groups.Invite", req)
+		_, refused := s.Try(eve, "Groups.Invite", req)
 		return refused
 	}
 	if first, second, third := invites(0), invites(100), invites(200); first != nil || second != nil || third == nil || third.Code != entity.TooLarge {
 		t.Errorf("three times a hundred invitations: %v, %v, %v; want that the last are too many", first, second, third)
 	}
-	if s.after(24 * time.Hour); invites(200) != nil {
+	if s.WaitAndSettle(24 * time.Hour); invites(200) != nil {
 		t.Error("a day later they are refused, too")
 	}
 }
 
-func TestALargeGroupAcquaintsNobodyForInviteAll(t *testing.T) {
+func TestGroups_InviteAllIgnoresLargeGroupAcquaintance(t *testing.T) {
 	for most, added := range map[int]bool{3: true, 2: false} {
 		s := newServer(t)
-		s.limit("max_acquainted", most)
-		ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
-		group := s.openGroup(eve)
-		s.enter(ann, group)
-		s.enter(bob, group)
-		all := do[*pb.InviteAllResponse](s, eve, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: s.club(eve), Via: group})
+		s.SetLimit("max_acquainted", most)
+		ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+		group := s.CreateGroup(eve)
+		s.Join(ann, group)
+		s.Join(bob, group)
+		all := do[*pb.InviteAllResponse](s, eve, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: s.createClosedGroup(eve), Via: group})
 		if slices.Contains(all.UserIds, "ann") != added {
 			t.Errorf("with max_acquainted = %d and three members: %v", most, all)
 		}
 	}
 }
 
-func TestNoLimitOfInvitationsTellsWhoSubscribes(t *testing.T) {
+func TestGroups_InvitationLimitRevealsNoSubscriber(t *testing.T) {
 	for _, key := range []string{"max_invitations_per_day", "max_invitations"} {
 		s := newServer(t)
-		s.limit(key, 1)
-		ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
-		s.signUp("cy")
-		s.signUp("dan")
-		channel := s.openChannel(ann)
+		s.SetLimit(key, 1)
+		ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+		s.SignUp("cy")
+		s.SignUp("dan")
+		channel := s.createChannel(ann)
 		do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: channel, Permissions: &pb.Permissions{Invite: pb.Role_MEMBER}})
-		s.enter(bob, channel)
-		s.enter(eve, channel)
+		s.Join(bob, channel)
+		s.Join(eve, channel)
 		s.invite(eve, channel, "dan")
-		_, ofMember := s.try(eve, "Groups.Invite", &pb.InviteRequest{ConversationId: channel, UserIds: []string{"bob"}})
-		_, ofOther := s.try(eve, "Groups.Invite", &pb.InviteRequest{ConversationId: channel, UserIds: []string{"cy"}})
+		_, ofMember := s.Try(eve, "Groups.Invite", &pb.InviteRequest{ConversationId: channel, UserIds: []string{"bob"}})
+		_, ofOther := s.Try(eve, "Groups.Invite", &pb.InviteRequest{ConversationId: channel, UserIds: []string{"cy"}})
 		if (ofMember == nil) != (ofOther == nil) {
 			t.Errorf("at %s: %v for a subscriber, and %v for somebody else", key, ofMember, ofOther)
 		}
 	}
 }
 
-func TestOpenInvitationsDoNotTellWhoSubscribes(t *testing.T) {
+func TestGroups_OpenInvitationsRevealNoSubscriber(t *testing.T) {
 	gets := func(subscribes bool) bool {
 		s := newServer(t)
-		s.limits(map[string]any{"max_invitations": 2, "invitation_window": 24 * time.Hour})
-		ann, bob, eve, puppet := s.signUp("ann"), s.signUp("bob"), s.signUp("eve"), s.signUp("puppet")
-		s.signUp("dan")
-		channel := s.openChannel(ann)
+		s.SetLimits(map[string]any{"max_invitations": 2, "invitation_window": 24 * time.Hour})
+		ann, bob, eve, puppet := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve"), s.SignUp("puppet")
+		s.SignUp("dan")
+		channel := s.createChannel(ann)
 		do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: channel, Permissions: &pb.Permissions{Invite: pb.Role_MEMBER}})
-		if s.enter(eve, channel); subscribes {
-			s.enter(bob, channel)
+		if s.Join(eve, channel); subscribes {
+			s.Join(bob, channel)
 		}
 		s.invite(eve, channel, "dan")
 		s.invite(eve, channel, "bob", "puppet")
-		if _, err := s.try(eve, "Groups.Invite", &pb.InviteRequest{ConversationId: channel, UserIds: []string{"ann"}}); err == nil {
+		if _, err := s.Try(eve, "Groups.Invite", &pb.InviteRequest{ConversationId: channel, UserIds: []string{"ann"}}); err == nil {
 			t.Error("subscribers can invite without end")
 		}
 		return s.invitations(puppet) > 0
@@ -157,18 +157,18 @@ func TestOpenInvitationsDoNotTellWhoSubscribes(t *testing.T) {
 	}
 }
 
-func TestAnInvitationEndsWithTheRightToInvite(t *testing.T) {
+func TestGroups_InvitationEndsWithRightToInvite(t *testing.T) {
 	s := newServer(t)
-	ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
-	club := s.club(ann, "bob")
-	s.enter(bob, club)
+	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+	club := s.createClosedGroup(ann, "bob")
+	s.Join(bob, club)
 	s.invite(bob, club, "eve")
 	s.restrict(ann, club, bob, pb.Right_INVITE)
 	s.restrict(ann, club, bob) // It does not come back with the right.
 	if n := s.invitations(eve); n > 0 {
 		t.Errorf("she has %d invitations, want none", n)
 	}
-	if _, refused := s.try(eve, "Groups.Join", &pb.JoinRequest{ConversationId: club}); refused == nil {
+	if _, refused := s.Try(eve, "Groups.Join", &pb.JoinRequest{ConversationId: club}); refused == nil {
 		t.Error("she gets in")
 	}
 }

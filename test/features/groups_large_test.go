@@ -23,8 +23,8 @@ import (
 
 var members = flag.Int("members", 3000, "how many people the large group of a test has")
 
-// A multitude is a real host with a real store in memory, and many users.
-type multitude struct {
+// A hostFixture is a real host with a real store in memory, and many users.
+type hostFixture struct {
 	*testing.T
 	ctx    context.Context
 	reg    *entity.Registry
@@ -39,15 +39,15 @@ type multitude struct {
 	news chan struct{}
 }
 
-// patience is how long a test waits for an expected result.
-const patience = 5 * time.Minute
+// awaitTimeout is how long a test waits for an expected result.
+const awaitTimeout = 5 * time.Minute
 
-func newMultitude(t *testing.T) *multitude {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+func newHostFixture(t *testing.T) *hostFixture {
+	ctx, cancel := context.WithTimeout(t.Context(), awaitTimeout)
 	t.Cleanup(cancel)
 	pol, _ := policy.Profile("dev")
 	policy.KeyOf("max_acquainted").Set(&pol, *members) // So that one can add all the others.
-	c := &multitude{
+	c := &hostFixture{
 		T: t, ctx: ctx, policy: &pol,
 		joined: map[uint64]int{}, left: map[uint64]int{}, news: make(chan struct{}, 1),
 	}
@@ -61,7 +61,7 @@ func newMultitude(t *testing.T) *multitude {
 	}
 	c.host, err = host.Start(host.Config{
 		Registry: c.reg, Storage: c.db, Listener: c, Log: slog.New(slog.DiscardHandler),
-		Tenants: map[string]*policy.Policy{"acme": &pol}, Fatal: fatal, IdleAfter: 10 * time.Second, Resolver: agreeable{},
+		Tenants: map[string]*policy.Policy{"acme": &pol}, Fatal: fatal, IdleAfter: 10 * time.Second, Resolver: fakeApprover{},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -79,7 +79,7 @@ func newMultitude(t *testing.T) *multitude {
 }
 
 // Published counts the dialogs that were informed of a join or a leave.
-func (c *multitude) Published(e *entity.Event) {
+func (c *hostFixture) Published(e *entity.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch body := e.Body.(type) {
@@ -97,10 +97,10 @@ func (c *multitude) Published(e *entity.Event) {
 }
 
 // Released handles the end of a group.
-func (c *multitude) Released() {}
+func (c *hostFixture) Released() {}
 
 // await waits until many dialogs were informed of something.
-func (c *multitude) await(dialogs map[uint64]int, conversation uint64, many int) {
+func (c *hostFixture) await(dialogs map[uint64]int, conversation uint64, many int) {
 	c.Helper()
 	for {
 		c.mu.Lock()
@@ -117,10 +117,10 @@ func (c *multitude) await(dialogs map[uint64]int, conversation uint64, many int)
 	}
 }
 
-func (c *multitude) person(i int) entity.Caller { return caller(c.tenant, fmt.Sprint("person", i)) }
+func (c *hostFixture) person(i int) entity.Caller { return caller(c.tenant, fmt.Sprint("person", i)) }
 
-// call makes a call; done receives its outcome.
-func (c *multitude) call(who entity.Caller, method string, req proto.Message) *entity.Call {
+// newCall makes a call; done receives its outcome.
+func (c *hostFixture) newCall(who entity.Caller, method string, req proto.Message) *entity.Call {
 	c.Helper()
 	call, refused := c.reg.NewCall(c.reg.ByName(method), who, req)
 	if refused != nil {
@@ -130,10 +130,10 @@ func (c *multitude) call(who entity.Caller, method string, req proto.Message) *e
 }
 
 // ask makes a call and waits for its outcome.
-func (c *multitude) ask(who entity.Caller, method string, req proto.Message) entity.Result {
+func (c *hostFixture) ask(who entity.Caller, method string, req proto.Message) entity.Result {
 	c.Helper()
 	answer := make(chan entity.Result, 1)
-	c.host.Submit(c.call(who, method, req), func(res entity.Result) { answer <- res })
+	c.host.Submit(c.newCall(who, method, req), func(res entity.Result) { answer <- res })
 	select {
 	case res := <-answer:
 		return res
@@ -144,7 +144,7 @@ func (c *multitude) ask(who entity.Caller, method string, req proto.Message) ent
 }
 
 // must is like ask, but a refusal fails the test.
-func must[Resp proto.Message](c *multitude, who entity.Caller, method string, req proto.Message) Resp {
+func must[Resp proto.Message](c *hostFixture, who entity.Caller, method string, req proto.Message) Resp {
 	c.Helper()
 	res := c.ask(who, method, req)
 	if res.Err != nil {
@@ -154,12 +154,12 @@ func must[Resp proto.Message](c *multitude, who entity.Caller, method string, re
 }
 
 // fill lets people join a group, several at the same time.
-func (c *multitude) fill(group uint64, people int) {
+func (c *hostFixture) fill(group uint64, people int) {
 	c.Helper()
 	room := make(chan struct{}, 512) // Fewer calls than may wait for one entity.
 	for i := 1; i < people; i++ {
 		room <- struct{}{}
-		c.host.Submit(c.call(c.person(i), "Groups.Join", &pb.JoinRequest{ConversationId: group}), func(res entity.Result) {
+		c.host.Submit(c.newCall(c.person(i), "Groups.Join", &pb.JoinRequest{ConversationId: group}), func(res entity.Result) {
 			if <-room; res.Err != nil {
 				c.Errorf("Groups.Join: %v", res.Err)
 			}
@@ -168,7 +168,7 @@ func (c *multitude) fill(group uint64, people int) {
 	c.await(c.joined, group, people)
 }
 
-func (c *multitude) open(name string, n int) uint64 {
+func (c *hostFixture) createGroup(name string, n int) uint64 {
 	c.Helper()
 	req := &pb.CreateGroupRequest{RequestId: name, Name: name, JoinRule: pb.JoinRule_OPEN}
 	id := must[*pb.CreateGroupResponse](c, c.person(0), "Groups.Create", req).ConversationId
@@ -176,17 +176,17 @@ func (c *multitude) open(name string, n int) uint64 {
 	return id
 }
 
-// TestAGroupOfManyThousands invites all members of one group to another, sends a message
+// TestGroups_ThousandsOfMembers invites all members of one group to another, sends a message
 // there, and dissolves it.
-func TestAGroupOfManyThousands(t *testing.T) {
-	c := newMultitude(t)
+func TestGroups_ThousandsOfMembers(t *testing.T) {
+	c := newHostFixture(t)
 	many, owner := *members, c.person(0)
 	start := time.Now()
 	lap := func(what string) { t.Logf("%6.1fs %s", time.Since(start).Seconds(), what) }
-	trio, club := c.open("trio", 3), c.open("club", many)
+	trio, club := c.createGroup("trio", 3), c.createGroup("club", many)
 	lap("everybody has joined")
 
-	team := c.open("team", 1)
+	team := c.createGroup("team", 1)
 	invited := 0
 	for req := (&pb.InviteAllRequest{ConversationId: team, Via: club}); ; {
 		page := must[*pb.InviteAllResponse](c, owner, "Groups.InviteAll", req)
@@ -212,18 +212,18 @@ func TestAGroupOfManyThousands(t *testing.T) {
 	lap(fmt.Sprintf("a message costs %+v, and in a group of three %+v", large, small))
 
 	must[*pb.DissolveResponse](c, owner, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: team})
-	late := c.ask(c.person(many-1), "Messages.Send", &pb.SendRequest{ConversationId: team, Content: say("too late")})
+	late := c.ask(c.person(many-1), "Messages.Send", &pb.SendRequest{ConversationId: team, Content: textContent("too late")})
 	if late.Err == nil || late.Err.Code != entity.NotFound {
 		t.Errorf("a message after the dissolution: %v, %v; want not found", late.Reply, late.Err)
 	}
 	c.await(c.left, team, many)
 	lap("everybody has heard that it was dissolved")
-	c.recount()
+	c.verify()
 	lap("everything was recounted")
 }
 
-// recount verifies every row.
-func (c *multitude) recount() {
+// verify verifies every row.
+func (c *hostFixture) verify() {
 	view := c.db.Snapshot()
 	defer func() {
 		if err := view.Close(); err != nil {
@@ -235,15 +235,15 @@ func (c *multitude) recount() {
 	}
 }
 
-// A cost is what one message needs: the rows read when none is in memory, the rows written,
+// A sendCost is what one message needs: the rows read when none is in memory, the rows written,
 // and the allocations when all rows are in memory.
-type cost struct {
+type sendCost struct {
 	reads, writes int
 	allocs        float64
 }
 
 // measure runs Messages.Send on the rows of a group, without the host.
-func (c *multitude) measure(group uint64) (cost cost) {
+func (c *hostFixture) measure(group uint64) (cost sendCost) {
 	c.Helper()
 	view := c.db.Snapshot()
 	defer func() {
@@ -251,9 +251,9 @@ func (c *multitude) measure(group uint64) (cost cost) {
 			c.Error(err)
 		}
 	}()
-	rows := &counted{Reader: view}
+	rows := &rowCounter{Reader: view}
 	m := entity.NewMemory(entity.Conversation(c.tenant, group), func() (entity.Reader, func()) { return rows, func() {} })
-	call := c.call(c.person(1), "Messages.Send", &pb.SendRequest{ConversationId: group, Content: say("hello")})
+	call := c.newCall(c.person(1), "Messages.Send", &pb.SendRequest{ConversationId: group, Content: textContent("hello")})
 	send := func() {
 		out := m.Step(c.reg, call, entity.Env{Now: time.Now(), Policy: c.policy})
 		if out.Err != nil {
@@ -271,18 +271,18 @@ func (c *multitude) measure(group uint64) (cost cost) {
 	return cost
 }
 
-// counted counts the rows that are read.
-type counted struct {
+// rowCounter counts the rows that are read.
+type rowCounter struct {
 	entity.Reader
 	n int
 }
 
-func (r *counted) Get(key []byte) ([]byte, bool, error) {
+func (r *rowCounter) Get(key []byte) ([]byte, bool, error) {
 	r.n++
 	return r.Reader.Get(key)
 }
 
-func (r *counted) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (r *rowCounter) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	return r.Reader.Scan(lower, upper, reverse, func(key, val []byte) bool {
 		r.n++
 		return yield(key, val)

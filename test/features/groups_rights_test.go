@@ -13,12 +13,12 @@ import (
 )
 
 func (s *server) restrict(by entity.Caller, id uint64, whom entity.Caller, denies ...pb.Right_Kind) {
-	s.t.Helper()
+	s.T.Helper()
 	do[*pb.RestrictMemberResponse](s, by, "Groups.Restrict", &pb.RestrictMemberRequest{ConversationId: id, UserId: whom.User, Denies: denies})
 }
 
 func (s *server) adminLog(c entity.Caller, id uint64) string {
-	s.t.Helper()
+	s.T.Helper()
 	return do[*pb.AdminLogResponse](s, c, "Groups.AdminLog", &pb.AdminLogRequest{ConversationId: id}).String()
 }
 
@@ -30,8 +30,8 @@ func contentOf(t *testing.T, text string) *pb.Content {
 	return c
 }
 
-func TestAContentNeedsItsRightAtEveryDoor(t *testing.T) {
-	const image, film = `image{media{ref:"a"}}`, `video{media{ref:"b"} poster{media{ref:"c"}}}`
+func TestGroups_ContentRightsApplyToEveryMethod(t *testing.T) {
+	const image, video = `image{media{ref:"a"}}`, `video{media{ref:"b"} poster{media{ref:"c"}}}`
 	for _, c := range []struct {
 		right   pb.Right_Kind
 		content string
@@ -40,11 +40,11 @@ func TestAContentNeedsItsRightAtEveryDoor(t *testing.T) {
 		{pb.Right_SEND_PICTURES, image, true},
 		{pb.Right_SEND_PICTURES, `sticker{media{ref:"a"}}`, true},
 		{pb.Right_SEND_PICTURES, `link{url:"u" media{ref:"a"}}`, true},
-		{pb.Right_SEND_PICTURES, `album{items{` + image + `} items{` + film + `}}`, true},
+		{pb.Right_SEND_PICTURES, `album{items{` + image + `} items{` + video + `}}`, true},
 		{pb.Right_SEND_PICTURES, `album{items{` + image + `} items{video{media{ref:"b"}}}}`, true},
-		{pb.Right_SEND_PICTURES, film, false},
+		{pb.Right_SEND_PICTURES, video, false},
 		{pb.Right_SEND_PICTURES, `video{media{ref:"b"}}`, false},
-		{pb.Right_SEND_FILMS, `album{items{` + image + `} items{` + film + `}}`, true},
+		{pb.Right_SEND_FILMS, `album{items{` + image + `} items{` + video + `}}`, true},
 		{pb.Right_SEND_VOICE, `voice{media{ref:"a"}}`, true},
 		{pb.Right_SEND_FILES, `file{media{ref:"a"} name:"a"}`, true},
 		{pb.Right_SEND_LINKS, `link{url:"u"}`, true},
@@ -58,10 +58,10 @@ func TestAContentNeedsItsRightAtEveryDoor(t *testing.T) {
 		{pb.Right_SEND_LINKS, `text{text:"Fix main.go.Come at 7.30/8... Information."}`, false},
 	} {
 		s := newServer(t)
-		ann, bob := s.signUp("ann"), s.signUp("bob")
-		team, own, content := s.openGroup(ann), s.openGroup(bob), contentOf(t, c.content)
-		s.enter(bob, team)
-		mine := s.send(bob, team, "plain")
+		ann, bob := s.SignUp("ann"), s.SignUp("bob")
+		team, own, content := s.CreateGroup(ann), s.CreateGroup(bob), contentOf(t, c.content)
+		s.Join(bob, team)
+		mine := s.Send(bob, team, "plain")
 		elsewhere := do[*pb.SendResponse](s, bob, "Messages.Send", &pb.SendRequest{ConversationId: own, Content: content}).Seq
 		later := func() *pb.ScheduleRequest {
 			return &pb.ScheduleRequest{ConversationId: team, Content: content, At: s.Now().Add(time.Minute).UnixMilli()}
@@ -77,81 +77,81 @@ func TestAContentNeedsItsRightAtEveryDoor(t *testing.T) {
 			"Messages.Forward": &pb.ForwardRequest{ConversationId: own, ToConversationId: team, Seqs: []uint64{elsewhere}},
 			"Timers.Schedule":  later(),
 		} {
-			if _, refused := s.try(bob, method, req); (refused != nil) != c.needs || c.needs && refused.Code != entity.Denied {
+			if _, refused := s.Try(bob, method, req); (refused != nil) != c.needs || c.needs && refused.Code != entity.Denied {
 				t.Errorf("without %s, %s of %s: %v, want a refusal: %v", c.right, method, c.content, refused, c.needs)
 			}
 		}
 	}
 }
 
-func TestRightsOverContentHoldForPostsAndComments(t *testing.T) {
+func TestGroups_ContentRightsApplyToPostsAndComments(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
-	tribe := s.openTribe(ann)
-	s.enter(bob, tribe)
-	thread := do[*pb.OpenThreadResponse](s, bob, "Comments.Open", &pb.OpenThreadRequest{ConversationId: tribe, Seq: s.send(ann, tribe, "a post")}).ConversationId
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	tribe := s.createPublicTribe(ann)
+	s.Join(bob, tribe)
+	thread := do[*pb.OpenThreadResponse](s, bob, "Comments.Open", &pb.OpenThreadRequest{ConversationId: tribe, Seq: s.Send(ann, tribe, "a post")}).ConversationId
 	s.restrict(ann, tribe, bob, pb.Right_SEND_PICTURES, pb.Right_SEND_LINKS)
 	for content, to := range map[string]uint64{
 		`post{items{image{media{ref:"a"}}}}`: tribe, `post{link{url:"u"}}`: tribe, `post{text{text:"shop.com"}}`: tribe,
 		`image{media{ref:"a"}}`: thread, `text{text:"shop.com"}`: thread,
 	} {
-		if _, refused := s.try(bob, "Messages.Send", &pb.SendRequest{ConversationId: to, Content: contentOf(t, content)}); refused == nil || refused.Code != entity.Denied {
+		if _, refused := s.Try(bob, "Messages.Send", &pb.SendRequest{ConversationId: to, Content: contentOf(t, content)}); refused == nil || refused.Code != entity.Denied {
 			t.Errorf("%s: %v, want denied", content, refused)
 		}
 	}
-	s.send(bob, thread, "words")
+	s.Send(bob, thread, "words")
 	do[*pb.SendResponse](s, bob, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: contentOf(t, `post{text{text:"words"}}`)})
 }
 
-func TestADeviceThatWasAwayLearnsOfARestrictionAndOthersDoNot(t *testing.T) {
+func TestGroups_RestrictionSyncsOnlyToItsTarget(t *testing.T) {
 	s := newServer(t)
-	ann, bob, cat := s.signUp("ann"), s.signUp("bob"), s.signUp("cat")
-	team := s.openGroup(ann)
-	s.enter(bob, team)
-	s.enter(cat, team)
-	_, bobs, _ := s.syncs(bob, "", &pb.SyncRequest{})
-	_, cats, _ := s.syncs(cat, "", &pb.SyncRequest{})
+	ann, bob, cat := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat")
+	team := s.CreateGroup(ann)
+	s.Join(bob, team)
+	s.Join(cat, team)
+	_, bobs, _ := s.syncAll(bob, "", &pb.SyncRequest{})
+	_, cats, _ := s.syncAll(cat, "", &pb.SyncRequest{})
 	s.restrict(ann, team, bob, pb.Right_SEND)
-	if got, _, _ := s.syncs(bob, bobs, &pb.SyncRequest{}); !strings.Contains(fmt.Sprint(got), "restriction") {
+	if got, _, _ := s.syncAll(bob, bobs, &pb.SyncRequest{}); !strings.Contains(fmt.Sprint(got), "restriction") {
 		t.Errorf("bob's sync = %v, want his restriction", got)
 	}
-	if got, _, _ := s.syncs(cat, cats, &pb.SyncRequest{}); len(got) > 0 {
+	if got, _, _ := s.syncAll(cat, cats, &pb.SyncRequest{}); len(got) > 0 {
 		t.Errorf("cat's sync = %v, want nothing", got)
 	}
 }
 
-func TestTheAdminLogKeepsAnOriginalOnlyWhileNothingElseForbidsIt(t *testing.T) {
+func TestGroups_AdminLogKeepsOriginalOnlyIfAllowed(t *testing.T) {
 	const secret = "tulips"
 	for name, c := range map[string]struct {
 		kept bool
 		says func(s *server, ann, bob entity.Caller, tribe uint64) (in, seq uint64)
 	}{
 		"a post": {true, func(s *server, _, bob entity.Caller, tribe uint64) (uint64, uint64) {
-			return tribe, s.send(bob, tribe, secret)
+			return tribe, s.Send(bob, tribe, secret)
 		}},
 		"without the policy": {false, func(s *server, _, bob entity.Caller, tribe uint64) (uint64, uint64) {
 			s.with(nil)
-			return tribe, s.send(bob, tribe, secret)
+			return tribe, s.Send(bob, tribe, secret)
 		}},
 		"shortly before the tenant deletes it": {false, func(s *server, _, bob entity.Caller, tribe uint64) (uint64, uint64) {
 			s.with(map[string]any{"admin_log_originals": true, "message_life": 47 * time.Hour})
-			return tribe, s.send(bob, tribe, secret)
+			return tribe, s.Send(bob, tribe, secret)
 		}},
 		"in a small group": {false, func(s *server, ann, bob entity.Caller, _ uint64) (uint64, uint64) {
-			team := s.openGroup(ann)
-			s.enter(bob, team)
-			return team, s.send(bob, team, secret)
+			team := s.CreateGroup(ann)
+			s.Join(bob, team)
+			return team, s.Send(bob, team, secret)
 		}},
 		"for fewer": {false, func(s *server, _, bob entity.Caller, tribe uint64) (uint64, uint64) {
-			return tribe, do[*pb.SendResponse](s, bob, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: say(secret), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}).Seq
+			return tribe, do[*pb.SendResponse](s, bob, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: textContent(secret), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}).Seq
 		}},
 		"with auto-delete": {false, func(s *server, ann, bob entity.Caller, tribe uint64) (uint64, uint64) {
 			do[*pb.SetAutoDeleteResponse](s, ann, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: tribe, Seconds: 86400})
-			return tribe, s.send(bob, tribe, secret)
+			return tribe, s.Send(bob, tribe, secret)
 		}},
 		"a forwarded copy": {false, func(s *server, _, bob entity.Caller, tribe uint64) (uint64, uint64) {
-			own := s.openGroup(bob)
-			seq := s.send(bob, own, secret)
+			own := s.CreateGroup(bob)
+			seq := s.Send(bob, own, secret)
 			made := do[*pb.ForwardResponse](s, bob, "Messages.Forward", &pb.ForwardRequest{ConversationId: own, ToConversationId: tribe, Seqs: []uint64{seq}})
 			do[*pb.RevokeResponse](s, bob, "Messages.Revoke", &pb.RevokeRequest{ConversationId: tribe, Seq: made.Seqs[0]})
 			return own, seq
@@ -159,53 +159,53 @@ func TestTheAdminLogKeepsAnOriginalOnlyWhileNothingElseForbidsIt(t *testing.T) {
 	} {
 		s := newServer(t)
 		s.with(map[string]any{"admin_log_originals": true})
-		ann, bob := s.signUp("ann"), s.signUp("bob")
-		tribe := s.openTribe(ann)
-		s.enter(bob, tribe)
+		ann, bob := s.SignUp("ann"), s.SignUp("bob")
+		tribe := s.createPublicTribe(ann)
+		s.Join(bob, tribe)
 		in, seq := c.says(s, ann, bob, tribe)
 		do[*pb.RevokeResponse](s, bob, "Messages.Revoke", &pb.RevokeRequest{ConversationId: in, Seq: seq})
-		if s.moveTime(48*time.Hour - time.Minute); s.rowsWith(secret) > 0 != c.kept || strings.Contains(s.adminLog(ann, tribe), secret) != c.kept {
-			t.Errorf("%s: %d rows have the text, the log is %s; want it kept: %v", name, s.rowsWith(secret), s.adminLog(ann, tribe), c.kept)
+		if s.moveTime(48*time.Hour - time.Minute); s.CountRowsWith(secret) > 0 != c.kept || strings.Contains(s.adminLog(ann, tribe), secret) != c.kept {
+			t.Errorf("%s: %d rows have the text, the log is %s; want it kept: %v", name, s.CountRowsWith(secret), s.adminLog(ann, tribe), c.kept)
 		}
-		if s.moveTime(6 * time.Minute); s.rowsWith(secret) > 0 {
+		if s.moveTime(6 * time.Minute); s.CountRowsWith(secret) > 0 {
 			t.Errorf("%s: the text is still stored after 48 hours and 5 minutes", name)
 		}
 	}
 }
 
-func TestOriginalsAreOnlyForThoseWhoCouldReadThemAndGoWithTheirAuthor(t *testing.T) {
+func TestGroups_OriginalsRespectVisibilityAndErasure(t *testing.T) {
 	s := newServer(t)
 	s.with(map[string]any{"admin_log_originals": true, "large_above": 2, "small_below": 1, "account_delete_messages": false})
-	ann, bob, cat, dan := s.signUp("ann"), s.signUp("bob"), s.signUp("cat"), s.signUp("dan")
-	team, hidden := s.openGroup(ann), true
+	ann, bob, cat, dan := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat"), s.SignUp("dan")
+	team, hidden := s.CreateGroup(ann), true
 	do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: team, HistoryHidden: &hidden})
-	s.enter(bob, team)
-	s.enter(cat, team)
+	s.Join(bob, team)
+	s.Join(cat, team)
 	if kept := do[*pb.GetGroupResponse](s, cat, "Groups.Get", &pb.GetGroupRequest{ConversationId: team}).OriginalsKeptMs; kept != (48 * time.Hour).Milliseconds() {
 		t.Errorf("members are told of %d ms, want 48 hours", kept)
 	}
-	seq := s.send(bob, team, "tulips")
-	s.enter(dan, team)
+	seq := s.Send(bob, team, "tulips")
+	s.Join(dan, team)
 	do[*pb.SetRoleResponse](s, ann, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: team, UserId: dan.User, Role: pb.Role_ADMIN})
-	do[*pb.EditResponse](s, bob, "Messages.Edit", &pb.EditRequest{ConversationId: team, Seq: seq, Content: say("roses")})
+	do[*pb.EditResponse](s, bob, "Messages.Edit", &pb.EditRequest{ConversationId: team, Seq: seq, Content: textContent("roses")})
 	if log := s.adminLog(ann, team); !strings.Contains(log, "tulips") || !strings.Contains(log, "roses") {
 		t.Errorf("the owner's log = %s, want both texts", log)
 	}
 	if log := s.adminLog(dan, team); strings.Contains(log, "EDITED") || !strings.Contains(log, "RANK_CHANGED") {
 		t.Errorf("the log of a later admin = %s, want their promotion without the edit", log)
 	}
-	if s.deleteAccount(bob); s.rowsWith("tulips") > 0 {
+	if s.DeleteAccount(bob); s.CountRowsWith("tulips") > 0 {
 		t.Error("the original has outlived its author")
 	}
 }
 
-func TestALongAdminLogIsWholeInPagesAndPurgedInPages(t *testing.T) {
+func TestGroups_AdminLogIsReadAndPurgedInPages(t *testing.T) {
 	const people = 450
 	s := newServer(t)
-	ann := s.signUp("ann")
-	team := s.openGroup(ann)
+	ann := s.SignUp("ann")
+	team := s.CreateGroup(ann)
 	for i := range people {
-		s.enter(caller(1, fmt.Sprint("p", i)), team)
+		s.Join(caller(1, fmt.Sprint("p", i)), team)
 	}
 	for user, want := range map[string]int{"": people, "p0": 1} {
 		got, req := 0, &pb.AdminLogRequest{ConversationId: team, UserId: user}
@@ -219,7 +219,7 @@ func TestALongAdminLogIsWholeInPagesAndPurgedInPages(t *testing.T) {
 	}
 	s.moveTime(49 * time.Hour)
 	if err := s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool {
-		table, _ := s.reg.TableOf(key)
+		table, _ := s.Registry.TableOf(key)
 		if strings.HasPrefix(table, "AdminLog") {
 			t.Errorf("a row of %s is left", table)
 		}
@@ -229,10 +229,10 @@ func TestALongAdminLogIsWholeInPagesAndPurgedInPages(t *testing.T) {
 	}
 }
 
-func TestWhoHasOnlyAskedToJoinLeavesNothingBehind(t *testing.T) {
+func TestGroups_JoinRequestLeavesNoRows(t *testing.T) {
 	for _, then := range []string{"waits", "declined", "banned"} {
 		s := newServer(t)
-		ann, bob := s.signUp("ann"), s.signUp("robert")
+		ann, bob := s.SignUp("ann"), s.SignUp("robert")
 		team := do[*pb.CreateGroupResponse](s, ann, "Groups.Create", &pb.CreateGroupRequest{Name: "team", JoinRule: pb.JoinRule_BY_REQUEST}).ConversationId
 		do[*pb.AskToJoinResponse](s, bob, "Groups.AskToJoin", &pb.AskToJoinRequest{ConversationId: team, Text: "tulips"})
 		switch then {
@@ -241,9 +241,9 @@ func TestWhoHasOnlyAskedToJoinLeavesNothingBehind(t *testing.T) {
 		case "banned":
 			do[*pb.RemoveResponse](s, ann, "Groups.Remove", &pb.RemoveRequest{ConversationId: team, UserId: bob.User, Until: s.Now().Add(time.Hour).UnixMilli()})
 		}
-		s.deleteAccount(bob)
+		s.DeleteAccount(bob)
 		if err := s.Rows().Scan(nil, nil, false, func(key, val []byte) bool {
-			if table, _ := s.reg.TableOf(key); entity.RefOfKey(key).Kind == pb.Kind_CONVERSATION && strings.Contains(string(val), bob.User) {
+			if table, _ := s.Registry.TableOf(key); entity.RefOfKey(key).Kind == pb.Kind_CONVERSATION && strings.Contains(string(val), bob.User) {
 				t.Errorf("%s: a row of %s names them", then, table)
 			}
 			return true
@@ -253,10 +253,10 @@ func TestWhoHasOnlyAskedToJoinLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-func TestTheWordsOfAStrangerDoNotReachAMinorByARequest(t *testing.T) {
-	s := withAges(t)
-	kim, _ := s.born("kim", "2011-06-15")
-	ned, _ := s.born("ned", "1980-06-15")
+func TestGroups_JoinRequestCarriesNoTextToMinor(t *testing.T) {
+	s := newServerWithAges(t)
+	kim, _ := s.declareAge("kim", "2011-06-15")
+	ned, _ := s.declareAge("ned", "1980-06-15")
 	team := do[*pb.CreateGroupResponse](s, kim, "Groups.Create", &pb.CreateGroupRequest{Name: "team", JoinRule: pb.JoinRule_BY_REQUEST}).ConversationId
 	do[*pb.AskToJoinResponse](s, ned, "Groups.AskToJoin", &pb.AskToJoinRequest{ConversationId: team, Text: "write to me"})
 	if got := do[*pb.ListJoinRequestsResponse](s, kim, "Groups.Requests", &pb.ListJoinRequestsRequest{ConversationId: team}).Requests; len(got) != 1 || got[0].Text != "" {
@@ -264,13 +264,13 @@ func TestTheWordsOfAStrangerDoNotReachAMinorByARequest(t *testing.T) {
 	}
 }
 
-func TestRolesLinksAndRequestsAreBounded(t *testing.T) {
+func TestGroups_RolesLinksAndRequestsAreLimited(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
-	team := s.openGroup(ann)
-	s.enter(bob, team)
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	team := s.CreateGroup(ann)
+	s.Join(bob, team)
 	ask := func(c entity.Caller, id uint64) *entity.Error {
-		_, refused := s.try(c, "Groups.AskToJoin", &pb.AskToJoinRequest{ConversationId: id})
+		_, refused := s.Try(c, "Groups.AskToJoin", &pb.AskToJoinRequest{ConversationId: id})
 		return refused
 	}
 	closed := func() uint64 {
@@ -278,7 +278,7 @@ func TestRolesLinksAndRequestsAreBounded(t *testing.T) {
 	}
 	link := func(c entity.Caller) func(int) *entity.Error {
 		return func(int) *entity.Error {
-			_, refused := s.try(c, "Groups.CreateLink", &pb.CreateInviteLinkRequest{ConversationId: team})
+			_, refused := s.Try(c, "Groups.CreateLink", &pb.CreateInviteLinkRequest{ConversationId: team})
 			return refused
 		}
 	}
@@ -289,12 +289,12 @@ func TestRolesLinksAndRequestsAreBounded(t *testing.T) {
 		one  func(i int) *entity.Error
 	}{
 		{"roles", 50, func(i int) *entity.Error {
-			_, refused := s.try(ann, "Groups.CreateRole", &pb.CreateCustomRoleRequest{ConversationId: team, Name: fmt.Sprint(i), Allows: []pb.Right_Kind{pb.Right_BAN}})
+			_, refused := s.Try(ann, "Groups.CreateRole", &pb.CreateCustomRoleRequest{ConversationId: team, Name: fmt.Sprint(i), Allows: []pb.Right_Kind{pb.Right_BAN}})
 			return refused
 		}},
 		{"moderators", 100, func(i int) *entity.Error {
-			s.enter(caller(1, fmt.Sprint("m", i)), team)
-			_, refused := s.try(ann, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: team, UserId: fmt.Sprint("m", i), Give: []uint32{1}})
+			s.Join(caller(1, fmt.Sprint("m", i)), team)
+			_, refused := s.Try(ann, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: team, UserId: fmt.Sprint("m", i), Give: []uint32{1}})
 			return refused
 		}},
 		{"links of a member", 5, link(bob)},
@@ -313,12 +313,12 @@ func TestRolesLinksAndRequestsAreBounded(t *testing.T) {
 	}
 }
 
-func TestAKeyReadsNoMessageInTheAdminLog(t *testing.T) {
+func TestGroups_ServerKeyReadsNoMessageInAdminLog(t *testing.T) {
 	s := newServer(t)
 	s.with(map[string]any{"admin_log_originals": true})
-	ann, key := s.signUp("ann"), entity.KeyCaller(1, "shop", "")
-	tribe := s.openTribe(ann)
-	do[*pb.RevokeResponse](s, key, "Messages.Revoke", &pb.RevokeRequest{ConversationId: tribe, Seq: s.send(ann, tribe, "canary")})
+	ann, key := s.SignUp("ann"), entity.KeyCaller(1, "shop", "")
+	tribe := s.createPublicTribe(ann)
+	do[*pb.RevokeResponse](s, key, "Messages.Revoke", &pb.RevokeRequest{ConversationId: tribe, Seq: s.Send(ann, tribe, "canary")})
 	if got := s.adminLog(key, tribe); strings.Contains(got, "canary") || !strings.Contains(s.adminLog(ann, tribe), "canary") {
 		t.Errorf("the key reads %s; want the words only for the owner", got)
 	}

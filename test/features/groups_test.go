@@ -10,27 +10,27 @@ import (
 	"kith/actors/policy"
 )
 
-// club creates a group that only invited people can join.
-func (s *server) club(c entity.Caller, invited ...string) uint64 {
-	s.t.Helper()
+// createClosedGroup creates a group that only invited people can join.
+func (s *server) createClosedGroup(c entity.Caller, invited ...string) uint64 {
+	s.T.Helper()
 	return do[*pb.CreateGroupResponse](s, c, "Groups.Create", &pb.CreateGroupRequest{Name: "club", UserIds: invited}).ConversationId
 }
 
 func (s *server) invite(c entity.Caller, group uint64, users ...string) *pb.InviteResponse {
-	s.t.Helper()
+	s.T.Helper()
 	return do[*pb.InviteResponse](s, c, "Groups.Invite", &pb.InviteRequest{ConversationId: group, UserIds: users})
 }
 
 func (s *server) invitations(c entity.Caller) int {
-	s.t.Helper()
+	s.T.Helper()
 	return len(do[*pb.InvitationsResponse](s, c, "Groups.Invitations", &pb.InvitationsRequest{}).Invitations)
 }
 
-func TestNobodyIsKeptInAGroup(t *testing.T) {
+func TestGroups_MemberCanAlwaysLeave(t *testing.T) {
 	s := newServer(t)
-	alice, eve := s.signUp("alice"), s.signUp("eve")
-	s.openDirect(alice, eve)
-	trap := s.club(eve, "alice")
+	alice, eve := s.SignUp("alice"), s.SignUp("eve")
+	s.OpenDirect(alice, eve)
+	trap := s.createClosedGroup(eve, "alice")
 	do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: trap, UserId: "alice", Role: pb.Role_OWNER})
 	do[*pb.LeaveResponse](s, alice, "Groups.Leave", &pb.LeaveRequest{ConversationId: trap})
 	again := s.invite(eve, trap, "alice")
@@ -39,13 +39,13 @@ func TestNobodyIsKeptInAGroup(t *testing.T) {
 	}
 }
 
-func TestStrangersSeeNoRoleOfSomebodyWhoWasOnlyAdded(t *testing.T) {
+func TestGroups_StrangersSeeNoRoleOfAddedMember(t *testing.T) {
 	for _, kind := range []string{"channel", "open group", "closed group"} {
 		t.Run(kind, func(t *testing.T) {
 			s := newServer(t)
-			ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
-			s.openDirect(ann, eve)
-			id := s.club(eve)
+			ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+			s.OpenDirect(ann, eve)
+			id := s.createClosedGroup(eve)
 			open := &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN}
 			switch kind {
 			case "channel":
@@ -55,23 +55,23 @@ func TestStrangersSeeNoRoleOfSomebodyWhoWasOnlyAdded(t *testing.T) {
 			}
 			s.invite(eve, id, "ann")
 			do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_ADMIN})
-			if _, refused := s.try(ann, "Privacy.Block", &pb.BlockRequest{UserId: "eve"}); refused != nil {
+			if _, refused := s.Try(ann, "Privacy.Block", &pb.BlockRequest{UserId: "eve"}); refused != nil {
 				t.Fatal(refused)
 			}
 			if kind == "closed group" {
-				if _, refused := s.try(eve, "Groups.Change", open); refused == nil {
+				if _, refused := s.Try(eve, "Groups.Change", open); refused == nil {
 					t.Error("eve has opened it with ann as an admin")
 				}
 				s.invite(eve, id, "bob")
 			} else {
-				if _, refused := s.try(eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_OWNER}); refused == nil {
+				if _, refused := s.Try(eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_OWNER}); refused == nil {
 					t.Fatal("eve has made ann the owner")
 				}
-				if _, refused := s.try(eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}); refused == nil {
+				if _, refused := s.Try(eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}); refused == nil {
 					t.Fatal("eve has left it to ann")
 				}
 			}
-			if s.enter(bob, id); kind == "channel" {
+			if s.Join(bob, id); kind == "channel" {
 				do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "bob", Role: pb.Role_ADMIN})
 			}
 			do[*pb.LeaveResponse](s, eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
@@ -82,87 +82,87 @@ func TestStrangersSeeNoRoleOfSomebodyWhoWasOnlyAdded(t *testing.T) {
 	}
 }
 
-func TestNobodyInheritsAnOpenGroupFromSomebodyWhomTheyHaveBlocked(t *testing.T) {
+func TestGroups_BlockerDoesNotInheritOpenGroup(t *testing.T) {
 	s := newServer(t)
-	ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
-	id := s.club(eve)
+	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+	id := s.createClosedGroup(eve)
 	do[*pb.ChangeGroupResponse](s, eve, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN})
-	s.enter(ann, id)
-	s.block(ann, eve)
-	if _, refused := s.try(eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}); refused == nil {
+	s.Join(ann, id)
+	s.Block(ann, eve)
+	if _, refused := s.Try(eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}); refused == nil {
 		t.Fatal("eve has left it to ann")
 	}
-	s.enter(bob, id)
+	s.Join(bob, id)
 	do[*pb.LeaveResponse](s, eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
 	if got := do[*pb.GetGroupResponse](s, bob, "Groups.Get", &pb.GetGroupRequest{ConversationId: id}).Role; got != pb.Role_OWNER {
 		t.Errorf("bob is %v, want the heir", got)
 	}
 }
 
-func TestAnErasedOwnerLeavesNoOpenGroupToSomebodyWhoHasBlockedThem(t *testing.T) {
-	s := withAges(t)
-	ann, _ := s.born("ann", adult)
-	bob, _ := s.born("bob", adult)
-	eve, _ := s.born("eve", adult)
-	id := s.club(eve)
+func TestGroups_BlockerDoesNotInheritFromErasedOwner(t *testing.T) {
+	s := newServerWithAges(t)
+	ann, _ := s.declareAge("ann", adult)
+	bob, _ := s.declareAge("bob", adult)
+	eve, _ := s.declareAge("eve", adult)
+	id := s.createClosedGroup(eve)
 	do[*pb.ChangeGroupResponse](s, eve, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN})
-	s.enter(ann, id)
-	s.enter(bob, id)
-	s.block(ann, eve)
+	s.Join(ann, id)
+	s.Join(bob, id)
+	s.Block(ann, eve)
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "eve", BirthDate: "2020-06-15", Erase: true})
-	s.after(time.Hour)
+	s.WaitAndSettle(time.Hour)
 	if got := do[*pb.GetGroupResponse](s, bob, "Groups.Get", &pb.GetGroupRequest{ConversationId: id}).Role; got != pb.Role_OWNER {
 		t.Errorf("bob is %v, want the heir", got)
 	}
 }
 
-func TestNobodyGetsARoleInAClosedGroupFromSomebodyWhomTheyHaveBlocked(t *testing.T) {
+func TestGroups_BlockerGetsNoRoleInClosedGroup(t *testing.T) {
 	s := newServer(t)
-	ann, eve := s.signUp("ann"), s.signUp("eve")
-	s.openDirect(ann, eve)
-	id := s.club(eve, "ann")
+	ann, eve := s.SignUp("ann"), s.SignUp("eve")
+	s.OpenDirect(ann, eve)
+	id := s.createClosedGroup(eve, "ann")
 	do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_ADMIN})
-	s.block(ann, eve)
-	if _, refused := s.try(eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_OWNER}); refused == nil {
+	s.Block(ann, eve)
+	if _, refused := s.Try(eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_OWNER}); refused == nil {
 		t.Fatal("eve has made ann the owner")
 	}
 	do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_MEMBER})
 }
 
-func TestNobodyInheritsAClosedGroupFromSomebodyWhomTheyHaveBlocked(t *testing.T) {
+func TestGroups_BlockerDoesNotInheritClosedGroup(t *testing.T) {
 	for _, how := range []string{"joined", "wrote", "silent"} {
 		s := newServer(t)
-		ann, eve := s.signUp("ann"), s.signUp("eve")
+		ann, eve := s.SignUp("ann"), s.SignUp("eve")
 		if how != "joined" {
-			s.openDirect(ann, eve)
+			s.OpenDirect(ann, eve)
 		}
-		id := s.club(eve, "ann")
+		id := s.createClosedGroup(eve, "ann")
 		switch how {
 		case "joined":
-			s.enter(ann, id)
+			s.Join(ann, id)
 		case "wrote":
-			s.send(ann, id, "stop adding me")
+			s.Send(ann, id, "stop adding me")
 		}
-		s.block(ann, eve)
-		if _, refused := s.try(eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}); refused == nil {
+		s.Block(ann, eve)
+		if _, refused := s.Try(eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}); refused == nil {
 			t.Errorf("%s: eve has left it to ann", how)
 		}
 	}
 }
 
-func TestWhoHasBlockedTheirAdderGetsNoRoleThroughASecondAccount(t *testing.T) {
+func TestGroups_BlockerGetsNoRoleViaSecondAccount(t *testing.T) {
 	for _, way := range []string{"gives a role", "leaves", "opens", "is known to ann"} {
 		s := newServer(t)
-		ann, eve, alt := s.signUp("ann"), s.signUp("eve"), s.signUp("alt")
-		s.openDirect(ann, eve)
-		s.openDirect(alt, eve)
-		id := s.club(eve, "ann", "alt")
-		s.send(ann, id, "stop adding me")
+		ann, eve, alt := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("alt")
+		s.OpenDirect(ann, eve)
+		s.OpenDirect(alt, eve)
+		id := s.createClosedGroup(eve, "ann", "alt")
+		s.Send(ann, id, "stop adding me")
 		raise := &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_ADMIN}
 		if way == "opens" {
 			do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", raise)
 		}
-		s.block(ann, eve)
+		s.Block(ann, eve)
 		do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "alt", Role: pb.Role_OWNER})
 		do[*pb.LeaveResponse](s, eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
 		method, req := "Groups.SetRole", entity.Message(raise)
@@ -172,90 +172,90 @@ func TestWhoHasBlockedTheirAdderGetsNoRoleThroughASecondAccount(t *testing.T) {
 		case "opens":
 			method, req = "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_OPEN}
 		case "is known to ann":
-			s.openDirect(ann, alt)
+			s.OpenDirect(ann, alt)
 		}
-		if _, refused := s.try(alt, method, req); (refused == nil) != (way == "is known to ann") {
+		if _, refused := s.Try(alt, method, req); (refused == nil) != (way == "is known to ann") {
 			t.Errorf("the second account %s, and gets %v", way, refused)
 		}
 	}
 }
 
-func TestADeclinedInvitationReturnsOnlyFromSomebodyElse(t *testing.T) {
+func TestGroups_DeclinedInvitationNeedsAnotherInviter(t *testing.T) {
 	s := newServer(t)
-	alice, bob, eve := s.signUp("alice"), s.signUp("bob"), s.signUp("eve")
-	club := s.club(eve, "alice", "bob")
-	s.enter(bob, club)
+	alice, bob, eve := s.SignUp("alice"), s.SignUp("bob"), s.SignUp("eve")
+	club := s.createClosedGroup(eve, "alice", "bob")
+	s.Join(bob, club)
 	do[*pb.DeclineInvitationResponse](s, alice, "Groups.Decline", &pb.DeclineInvitationRequest{ConversationId: club})
 	for want, by := range []entity.Caller{eve, bob} {
 		if s.invite(by, club, "alice"); s.invitations(alice) != want {
 			t.Errorf("after one by %s alice has %d invitations, want %d", by.User, s.invitations(alice), want)
 		}
 	}
-	s.enter(alice, club)
+	s.Join(alice, club)
 }
 
-func TestOneStrangerCannotFillSomebodysInvitations(t *testing.T) {
+func TestGroups_StrangerCannotFillInvitations(t *testing.T) {
 	s := newServer(t)
-	alice, eve := s.signUp("alice"), s.signUp("eve")
+	alice, eve := s.SignUp("alice"), s.SignUp("eve")
 	for range 100 {
-		s.club(eve, "alice")
+		s.createClosedGroup(eve, "alice")
 	}
 	before := s.invitations(alice)
-	if s.club(s.signUp("bob"), "alice"); s.invitations(alice) != before+1 {
+	if s.createClosedGroup(s.SignUp("bob"), "alice"); s.invitations(alice) != before+1 {
 		t.Errorf("alice has %d invitations from eve, and none from bob", before)
 	}
 }
 
-func TestAnAdminTakesAnInvitationBack(t *testing.T) {
+func TestGroups_AdminWithdrawsInvitation(t *testing.T) {
 	s := newServer(t)
-	alice, eve := s.signUp("alice"), s.signUp("eve")
-	club := s.club(alice, "eve")
+	alice, eve := s.SignUp("alice"), s.SignUp("eve")
+	club := s.createClosedGroup(alice, "eve")
 	do[*pb.RemoveResponse](s, alice, "Groups.Remove", &pb.RemoveRequest{ConversationId: club, UserId: "eve"})
-	if _, refused := s.try(eve, "Groups.Join", &pb.JoinRequest{ConversationId: club}); refused == nil || s.invitations(eve) != 0 {
+	if _, refused := s.Try(eve, "Groups.Join", &pb.JoinRequest{ConversationId: club}); refused == nil || s.invitations(eve) != 0 {
 		t.Error("eve is still invited")
 	}
 }
 
-func TestAsManyPeopleAsAllowedCanBeInvited(t *testing.T) {
+func TestGroups_InvitesMaximumNumber(t *testing.T) {
 	s := newServer(t)
-	s.limit("max_invitations_per_day", 2000)
+	s.SetLimit("max_invitations_per_day", 2000)
 	alice := caller(1, "alice")
-	team := s.openGroup(alice)
+	team := s.CreateGroup(alice)
 	for page := range 10 {
 		var ids []string
 		for i := range 100 {
-			ids = append(ids, s.signUp(fmt.Sprint("guest", page*100+i)).User)
+			ids = append(ids, s.SignUp(fmt.Sprint("guest", page*100+i)).User)
 		}
-		if _, refused := s.try(alice, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: ids}); refused != nil {
+		if _, refused := s.Try(alice, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: ids}); refused != nil {
 			t.Fatalf("with %d open invitations, 100 more get %v, want room for 1,000", page*100, refused)
 		}
 	}
 }
 
-func TestTheNameOfAGroupHasNoNullCharacter(t *testing.T) {
-	if _, refused := newServer(t).try(caller(1, "alice"), "Groups.Create", &pb.CreateGroupRequest{Name: "\x00"}); refused == nil {
+func TestGroups_NameRejectsNUL(t *testing.T) {
+	if _, refused := newServer(t).Try(caller(1, "alice"), "Groups.Create", &pb.CreateGroupRequest{Name: "\x00"}); refused == nil {
 		t.Error("the group was created, want a refusal")
 	}
 }
 
-func TestABlockedPersonCannotEndTheInvitationOfAnother(t *testing.T) {
+func TestGroups_BlockedUserCannotEndOthersInvitation(t *testing.T) {
 	s := newServer(t)
-	alice, bob, eve := s.signUp("alice"), s.signUp("bob"), s.signUp("eve")
+	alice, bob, eve := s.SignUp("alice"), s.SignUp("bob"), s.SignUp("eve")
 	team := do[*pb.CreateGroupResponse](s, alice, "Groups.Create", &pb.CreateGroupRequest{Name: "team", UserIds: []string{"bob", "eve"}}).ConversationId
-	s.enter(eve, team)
+	s.Join(eve, team)
 	do[*pb.BlockResponse](s, bob, "Privacy.Block", &pb.BlockRequest{UserId: "eve"})
 	do[*pb.InviteResponse](s, eve, "Groups.Invite", &pb.InviteRequest{ConversationId: team, UserIds: []string{"bob"}})
 	do[*pb.LeaveResponse](s, eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
 	has := do[*pb.InvitationsResponse](s, bob, "Groups.Invitations", &pb.InvitationsRequest{})
-	if _, refused := s.try(bob, "Groups.Join", &pb.JoinRequest{ConversationId: team}); refused != nil {
+	if _, refused := s.Try(bob, "Groups.Join", &pb.JoinRequest{ConversationId: team}); refused != nil {
 		t.Errorf("bob has %v and gets %v, want to join", has, refused)
 	}
 }
 
-func TestAnOwnerHandsOverAGroupThatHasNoRoomForAnAdmin(t *testing.T) {
+func TestGroups_TransferWorksAtAdminLimit(t *testing.T) {
 	s := newServer(t)
 	s.with(map[string]any{"max_admins": 1})
-	team, all := s.joined(2)
+	team, all := s.createGroupOfSize(2)
 	do[*pb.SetRoleResponse](s, all[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: team, UserId: all[1].User, Role: pb.Role_OWNER})
 	staff := do[*pb.GroupMembersResponse](s, all[0], "Groups.Members", &pb.GroupMembersRequest{ConversationId: team, Admins: true}).Members
 	if len(staff) != 1 || staff[0].UserId != all[1].User || staff[0].Role != pb.Role_OWNER {
@@ -263,35 +263,35 @@ func TestAnOwnerHandsOverAGroupThatHasNoRoomForAnAdmin(t *testing.T) {
 	}
 }
 
-func TestAnAdminInheritsAlthoughTheyHaveBlockedAFounderWhoHasLeft(t *testing.T) {
+func TestGroups_AdminInheritsDespiteBlockingFormerFounder(t *testing.T) {
 	s := newServer(t)
-	ann, dan, olga := s.signUp("ann"), s.signUp("dan"), s.signUp("olga")
-	s.openDirect(ann, dan)
-	s.openDirect(olga, dan)
-	id := s.club(dan, "ann", "olga")
-	s.send(ann, id, "hello")
+	ann, dan, olga := s.SignUp("ann"), s.SignUp("dan"), s.SignUp("olga")
+	s.OpenDirect(ann, dan)
+	s.OpenDirect(olga, dan)
+	id := s.createClosedGroup(dan, "ann", "olga")
+	s.Send(ann, id, "hello")
 	do[*pb.SetRoleResponse](s, dan, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "ann", Role: pb.Role_ADMIN})
 	do[*pb.SetRoleResponse](s, dan, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: "olga", Role: pb.Role_OWNER})
 	do[*pb.LeaveResponse](s, dan, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
-	s.block(ann, dan)
+	s.Block(ann, dan)
 	do[*pb.LeaveResponse](s, olga, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
 }
 
-// TestWhoHasLeftCostsNothing lets more people join and leave a group than the number of rows
+// TestGroups_FormerMembersCostNoReads lets more people join and leave a group than the number of rows
 // that a Step may read.
-func TestWhoHasLeftCostsNothing(t *testing.T) {
+func TestGroups_FormerMembersCostNoReads(t *testing.T) {
 	s := newServer(t)
 	pol, _ := policy.Profile("dev")
 	entity.StepReads.Set(&pol, 1000)
 	s.Policy(pol)
 	alice := caller(1, "alice")
-	team := s.openGroup(alice)
+	team := s.CreateGroup(alice)
 	for i := range entity.StepReads.Of(&pol) + 1 {
 		guest := caller(1, fmt.Sprint("guest", i))
 		do[*pb.JoinResponse](s, guest, "Groups.Join", &pb.JoinRequest{ConversationId: team})
 		do[*pb.LeaveResponse](s, guest, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
 	}
-	s.send(alice, team, "alone again")
+	s.Send(alice, team, "alone again")
 	list := do[*pb.GroupMembersResponse](s, alice, "Groups.Members", &pb.GroupMembersRequest{ConversationId: team})
 	if len(list.Members) != 1 || list.Cursor != "" {
 		t.Errorf("members = %v, want alice alone", list)

@@ -13,20 +13,20 @@ import (
 	"kith/actors/pb"
 )
 
-func (o *outing) announce(by entity.Caller, req *pb.CreateGatheringRequest) uint64 {
-	o.t.Helper()
-	return do[*pb.CreateGatheringResponse](o.server, by, "Gatherings.Create", o.complete(req)).Seq
+func (o *meetupFixture) create(by entity.Caller, req *pb.CreateGatheringRequest) uint64 {
+	o.T.Helper()
+	return do[*pb.CreateGatheringResponse](o.server, by, "Gatherings.Create", o.withDefaults(req)).Seq
 }
 
-func (o *outing) goes(who entity.Caller, date, guests uint32) (*pb.Attendance, *entity.Error) {
-	reply, refused := o.try(who, "Gatherings.Answer", &pb.AnswerGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Date: date, State: pb.Attendance_GOING, Guests: guests})
+func (o *meetupFixture) attend(who entity.Caller, date, guests uint32) (*pb.Attendance, *entity.Error) {
+	reply, refused := o.Try(who, "Gatherings.Answer", &pb.AnswerGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Date: date, State: pb.Attendance_GOING, Guests: guests})
 	resp, _ := reply.(*pb.AnswerGatheringResponse)
 	return resp.GetMine(), refused
 }
 
 // address returns the one that somebody can read, if they can read the gathering.
-func (o *outing) address(who entity.Caller) string {
-	reply, _ := o.try(who, "Gatherings.Get", &pb.GetGatheringRequest{ConversationId: o.tribe, Seq: o.seq})
+func (o *meetupFixture) address(who entity.Caller) string {
+	reply, _ := o.Try(who, "Gatherings.Get", &pb.GetGatheringRequest{ConversationId: o.tribe, Seq: o.seq})
 	resp, _ := reply.(*pb.GetGatheringResponse)
 	return resp.GetGathering().GetAddress()
 }
@@ -39,47 +39,47 @@ func (s *server) calendars(who entity.Caller) int {
 	return len(do[*pb.ListCalendarsResponse](s, who, "Calendars.List", &pb.ListCalendarsRequest{}).Calendars)
 }
 
-func TestStrangersDoNotGetTheAddressOfAMinorWhenTheirHiddenTribeIsOpened(t *testing.T) {
-	o := newOuting(t, 2, &pb.CreateGatheringRequest{})
-	owner, kid, stranger := o.people[0], o.people[1], o.signUp("stranger")
+func TestMeetups_OpeningTribeRevealsNoAddressOfMinor(t *testing.T) {
+	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
+	owner, kid, stranger := o.people[0], o.people[1], o.SignUp("stranger")
 	show := func(to pb.Conversation_Visibility) (refused *entity.Error) {
-		_, refused = o.try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: o.tribe, Visibility: to})
+		_, refused = o.Try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: o.tribe, Visibility: to})
 		return refused
 	}
 	if refused := show(pb.Conversation_HIDDEN); refused != nil {
 		t.Fatal(refused)
 	}
-	o.turnsOutAMinor(kid)
-	o.seq = o.announce(kid, &pb.CreateGatheringRequest{Title: "My birthday", Address: "my home"})
+	o.correctToMinor(kid)
+	o.seq = o.create(kid, &pb.CreateGatheringRequest{Title: "My birthday", Address: "my home"})
 	if refused := show(pb.Conversation_PUBLIC); refused != nil {
 		t.Fatal(refused)
 	}
-	o.after(time.Second)
-	o.enter(stranger, o.tribe)
-	if _, _ = o.goes(stranger, 1, 0); o.address(stranger) != "" {
+	o.WaitAndSettle(time.Second)
+	o.Join(stranger, o.tribe)
+	if _, _ = o.attend(stranger, 1, 0); o.address(stranger) != "" {
 		t.Errorf("a stranger has joined, and reads where a minor will be: %q", o.address(stranger))
 	}
 }
 
-func TestAnAddressIsNoPrivateWayToAMinor(t *testing.T) {
-	o := newOuting(t, 3, &pb.CreateGatheringRequest{})
+func TestMeetups_AddressCannotMessageMinor(t *testing.T) {
+	o := newMeetupFixture(t, 3, &pb.CreateGatheringRequest{})
 	owner, stranger, kid := o.people[0], o.people[1], o.people[2]
-	o.turnsOutAMinor(kid)
-	o.seq = o.announce(stranger, &pb.CreateGatheringRequest{Seats: 1})
-	if _, refused := o.goes(kid, 1, 0); refused == nil {
+	o.correctToMinor(kid)
+	o.seq = o.create(stranger, &pb.CreateGatheringRequest{Seats: 1})
+	if _, refused := o.attend(kid, 1, 0); refused == nil {
 		t.Error("a minor gets a seat at the address of somebody who is no friend")
 	}
 	do[*pb.ChangeGatheringResponse](o.server, stranger, "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Address: proto.String("")})
-	o.answer(kid, pb.Attendance_GOING)
+	o.rsvp(kid, pb.Attendance_GOING)
 	const words = "come alone, and tell nobody"
-	_, _ = o.try(stranger, "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Address: proto.String(words)})
+	_, _ = o.Try(stranger, "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Address: proto.String(words)})
 	if o.address(kid) == words && o.address(owner) != words && !strings.Contains(o.adminLog(owner, o.tribe), words) {
 		t.Errorf("a minor reads %q from somebody who is no friend, and no moderator can", words)
 	}
 }
 
-func TestCalendarsEndWhenAStolenTokenIsNoticed(t *testing.T) {
-	p := newPocket(t)
+func TestMeetups_TokenTheftRevokesCalendars(t *testing.T) {
+	p := newPushFixture(t)
 	p.run("dora", "Logins.Enter", `first {id: 1 credential {way: MAIL name: "+mail"}} create: true`)
 	p.run("dora", "Calendars.Open", `request_id: "1"`)
 	p.run("dora", "Logins.Rotate", "login: 1 request: 7")
@@ -91,246 +91,246 @@ func TestCalendarsEndWhenAStolenTokenIsNoticed(t *testing.T) {
 	}
 }
 
-func TestGatheringsOfBannedPeopleDoNotKeepATribeFromHavingAny(t *testing.T) {
-	o := newOuting(t, 6, &pb.CreateGatheringRequest{})
+func TestMeetups_BannedOrganisersDoNotUseQuota(t *testing.T) {
+	o := newMeetupFixture(t, 6, &pb.CreateGatheringRequest{})
 	for _, p := range o.people[1:] {
 		for range 20 {
-			_, _ = o.try(p, "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{Starts: "2027-12-01T10:00", Ends: "2027-12-01T11:00", Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}))
+			_, _ = o.Try(p, "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{Starts: "2027-12-01T10:00", Ends: "2027-12-01T11:00", Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}))
 		}
 		o.ban(p)
 	}
-	o.after(time.Second)
-	_, refused := o.try(o.people[0], "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{}))
+	o.WaitAndSettle(time.Second)
+	_, refused := o.Try(o.people[0], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{}))
 	if seen := do[*pb.ListGatheringsResponse](o.server, o.people[0], "Gatherings.List", &pb.ListGatheringsRequest{ConversationId: o.tribe}); refused != nil {
 		t.Errorf("the owner sees %d gatherings, all others were called off, and one more is refused: %v", len(seen.Gatherings), refused)
 	}
 }
 
-func TestAnOrganiserCannotRingAPhoneAgainAndAgain(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestMeetups_OrganiserCannotSpamPushes(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", tribe, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli())
 	seq := p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-09T10:00" ends: "2026-01-09T11:00"`, tribe).(*pb.CreateGatheringResponse).Seq
 	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: MAYBE", tribe, seq)
 	pushes := 0
 	for i := range 50 {
-		_, _ = p.try(caller(1, "ann"), "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: tribe, Seq: seq, Address: proto.String(fmt.Sprint("door ", i))})
+		_, _ = p.Try(caller(1, "ann"), "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: tribe, Seq: seq, Address: proto.String(fmt.Sprint("door ", i))})
 		p.moveTime(time.Second)
-		pushes += len(p.send(p.owe()))
+		pushes += len(p.deliver(p.dueDevices()))
 	}
 	if pushes > 10 {
 		t.Errorf("%d pushes within a minute from a muted tribe, about an address that this person cannot read", pushes)
 	}
 }
 
-func TestAReminderDoesNotHideThatAnotherDateWasCalledOff(t *testing.T) {
-	o := newOuting(t, 2, &pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 2}})
-	_, _ = o.goes(o.people[1], 1, 0)
-	_, _ = o.goes(o.people[1], 2, 0)
+func TestMeetups_ReminderDoesNotHideCancellation(t *testing.T) {
+	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 2}})
+	_, _ = o.attend(o.people[1], 1, 0)
+	_, _ = o.attend(o.people[1], 2, 0)
 	do[*pb.CancelGatheringResponse](o.server, o.people[0], "Gatherings.Cancel", &pb.CancelGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Date: 2})
-	o.after(9 * 24 * time.Hour)
+	o.WaitAndSettle(9 * 24 * time.Hour)
 	if all := o.notices(o.people[1]); !slices.ContainsFunc(all, func(n *pb.PostNotice) bool { return n.Why == pb.PostNotice_CALLED_OFF }) {
 		t.Errorf("they have not looked yet, and find only %v", all)
 	}
 }
 
-func TestAnUnreadReminderDoesNotSwallowAMention(t *testing.T) {
-	o := newOuting(t, 2, &pb.CreateGatheringRequest{})
-	o.answer(o.people[1], pb.Attendance_GOING)
-	o.after(9 * 24 * time.Hour)
+func TestMeetups_UnreadReminderDoesNotHideMention(t *testing.T) {
+	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
+	o.rsvp(o.people[1], pb.Attendance_GOING)
+	o.WaitAndSettle(9 * 24 * time.Hour)
 	before := fmt.Sprint(o.notices(o.people[1]))
 	thread := do[*pb.OpenThreadResponse](o.server, o.people[0], "Comments.Open", &pb.OpenThreadRequest{ConversationId: o.tribe, Seq: o.seq}).ConversationId
-	do[*pb.SendResponse](o.server, o.people[0], "Messages.Send", &pb.SendRequest{ConversationId: thread, Content: wholly("bring the key", "mention", o.people[1].User)})
+	do[*pb.SendResponse](o.server, o.people[0], "Messages.Send", &pb.SendRequest{ConversationId: thread, Content: textWithEntity("bring the key", "mention", o.people[1].User)})
 	if after := fmt.Sprint(o.notices(o.people[1])); after == before {
 		t.Errorf("after a mention there is still only %s", after)
 	}
 }
 
-func TestASeatGoesToSomebodyWhoCanReadTheGathering(t *testing.T) {
-	o := newOuting(t, 4, &pb.CreateGatheringRequest{Seats: 1})
+func TestMeetups_SeatRequiresReadAccess(t *testing.T) {
+	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{Seats: 1})
 	for _, p := range o.people[1:] {
-		o.answer(p, pb.Attendance_GOING)
+		o.rsvp(p, pb.Attendance_GOING)
 	}
-	o.block(o.people[0], o.people[2])
-	o.answer(o.people[1], pb.Attendance_NOT_GOING)
-	if o.after(time.Second); o.get(o.people[3]).Mine.State != pb.Attendance_GOING {
+	o.Block(o.people[0], o.people[2])
+	o.rsvp(o.people[1], pb.Attendance_NOT_GOING)
+	if o.WaitAndSettle(time.Second); o.get(o.people[3]).Mine.State != pb.Attendance_GOING {
 		t.Errorf("the next who can read it has %v, and somebody who cannot is told %v", o.get(o.people[3]).Mine, o.notices(o.people[2]))
 	}
 }
 
-func TestWhoeverHasBlockedTheOrganiserIsNotListedForThem(t *testing.T) {
-	o := newOuting(t, 3, &pb.CreateGatheringRequest{})
+func TestMeetups_BlockerIsHiddenFromOrganiser(t *testing.T) {
+	o := newMeetupFixture(t, 3, &pb.CreateGatheringRequest{})
 	organiser, guest := o.people[1], o.people[2]
-	o.seq = o.announce(organiser, &pb.CreateGatheringRequest{})
-	o.answer(guest, pb.Attendance_GOING)
-	o.block(guest, organiser)
-	o.after(time.Second)
+	o.seq = o.create(organiser, &pb.CreateGatheringRequest{})
+	o.rsvp(guest, pb.Attendance_GOING)
+	o.Block(guest, organiser)
+	o.WaitAndSettle(time.Second)
 	listed := do[*pb.GatheringPeopleResponse](o.server, organiser, "Gatherings.People", &pb.GatheringPeopleRequest{ConversationId: o.tribe, Seq: o.seq}).People
 	if own := do[*pb.MyGatheringsResponse](o.server, guest, "Gatherings.Mine", &pb.MyGatheringsRequest{}).Gatherings; len(listed) > 0 && len(own) == 0 {
 		t.Errorf("the organiser still sees %v, who has no list in which to find that seat and give it back", listed)
 	}
 }
 
-func TestGuestsWhoAreAddedOnTheWaitingListOvertakeNobody(t *testing.T) {
-	o := newOuting(t, 4, &pb.CreateGatheringRequest{Seats: 3, Guests: 2})
-	_, _ = o.goes(o.people[1], 1, 2)
-	_, _ = o.goes(o.people[2], 1, 0)
-	_, _ = o.goes(o.people[3], 1, 0)
-	_, _ = o.goes(o.people[2], 1, 2)
-	o.answer(o.people[1], pb.Attendance_NOT_GOING)
+func TestMeetups_AddedGuestsDoNotJumpWaitlist(t *testing.T) {
+	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{Seats: 3, Guests: 2})
+	_, _ = o.attend(o.people[1], 1, 2)
+	_, _ = o.attend(o.people[2], 1, 0)
+	_, _ = o.attend(o.people[3], 1, 0)
+	_, _ = o.attend(o.people[2], 1, 2)
+	o.rsvp(o.people[1], pb.Attendance_NOT_GOING)
 	if got := o.get(o.people[3]).Mine; got.State != pb.Attendance_GOING {
 		t.Errorf("the second of those who waited has %v: two guests who were added later have the seats", got)
 	}
 }
 
-func TestASeatLetsOnePersonIn(t *testing.T) {
-	o := newOuting(t, 2, &pb.CreateGatheringRequest{Seats: 1})
-	o.after((9*24 + 9) * time.Hour)
+func TestMeetups_SeatAdmitsOnePerson(t *testing.T) {
+	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Seats: 1})
+	o.WaitAndSettle((9*24 + 9) * time.Hour)
 	entered := 0
 	for range 3 {
-		_, _ = o.goes(o.people[1], 1, 0)
-		reply, refused := o.try(o.people[0], "Gatherings.CheckIn", &pb.CheckInRequest{ConversationId: o.tribe, Seq: o.seq, Code: o.get(o.people[1]).Mine.GetCode()})
+		_, _ = o.attend(o.people[1], 1, 0)
+		reply, refused := o.Try(o.people[0], "Gatherings.CheckIn", &pb.CheckInRequest{ConversationId: o.tribe, Seq: o.seq, Code: o.get(o.people[1]).Mine.GetCode()})
 		if refused == nil && !reply.(*pb.CheckInResponse).Again {
 			entered++
 		}
-		_, _ = o.try(o.people[1], "Gatherings.Answer", &pb.AnswerGatheringRequest{ConversationId: o.tribe, Seq: o.seq})
+		_, _ = o.Try(o.people[1], "Gatherings.Answer", &pb.AnswerGatheringRequest{ConversationId: o.tribe, Seq: o.seq})
 	}
 	if entered != 1 {
 		t.Errorf("one person with one seat has had %d codes that were new at the door", entered)
 	}
 }
 
-func TestTheModeratorWhoBansAnOrganiserHearsThatTheirSeatIsGone(t *testing.T) {
-	o := newOuting(t, 2, &pb.CreateGatheringRequest{})
-	o.seq = o.announce(o.people[1], &pb.CreateGatheringRequest{})
-	o.answer(o.people[0], pb.Attendance_GOING)
+func TestMeetups_BanningModeratorLearnsOfLostSeat(t *testing.T) {
+	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
+	o.seq = o.create(o.people[1], &pb.CreateGatheringRequest{})
+	o.rsvp(o.people[0], pb.Attendance_GOING)
 	o.ban(o.people[1])
-	if o.after(time.Second); o.told(pb.PostNotice_CALLED_OFF) != 1 {
+	if o.WaitAndSettle(time.Second); o.countNotified(pb.PostNotice_CALLED_OFF) != 1 {
 		t.Errorf("they find %v", o.notices(o.people[0]))
 	}
 }
 
-// crowded returns a tribe in which the second person, an admin, organises all that it can have, and has seats on 120 dates for which the third waits.
-func crowded(t *testing.T) *outing {
-	o := &outing{discussion: newDiscussion(t, 3)}
-	o.with(smallestSteps)
+// newFullMeetupFixture returns a tribe in which the second person, an admin, organises all that it can have, and has seats on 120 dates for which the third waits.
+func newFullMeetupFixture(t *testing.T) *meetupFixture {
+	o := &meetupFixture{tribeFixture: newTribeFixture(t, 3)}
+	o.with(minimumLimits)
 	do[*pb.SetRoleResponse](o.server, o.people[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: o.tribe, UserId: o.people[1].User, Role: pb.Role_ADMIN})
 	for i := range 300 {
 		if i == 100 || i == 200 {
-			o.after(24 * time.Hour)
+			o.WaitAndSettle(24 * time.Hour)
 		}
 		day := fmt.Sprintf("2026-01-%02d", 1+i/100)
-		if o.seq = o.announce(o.people[1], &pb.CreateGatheringRequest{Seats: 1, Starts: day + "T20:00", Ends: day + "T21:00"}); i >= 180 {
-			o.answer(o.people[1], pb.Attendance_GOING)
-			o.answer(o.people[2], pb.Attendance_GOING)
+		if o.seq = o.create(o.people[1], &pb.CreateGatheringRequest{Seats: 1, Starts: day + "T20:00", Ends: day + "T21:00"}); i >= 180 {
+			o.rsvp(o.people[1], pb.Attendance_GOING)
+			o.rsvp(o.people[2], pb.Attendance_GOING)
 		}
 	}
 	return o
 }
 
-func TestWhoeverOrganisesAndAttendsAllTheyCanStillGoesUnderTheSmallestLimits(t *testing.T) {
+func TestMeetups_BusiestMemberLeavesWithinMinimumLimits(t *testing.T) {
 	t.Run("ban", func(t *testing.T) {
-		o := crowded(t)
+		o := newFullMeetupFixture(t)
 		o.ban(o.people[1])
 	})
 	t.Run("erasure", func(t *testing.T) {
-		o := crowded(t)
-		o.deleteAccount(o.people[1])
-		if o.after(time.Minute); o.rowsWith("canary") > 0 {
-			t.Errorf("%d rows still have their addresses", o.rowsWith("canary"))
+		o := newFullMeetupFixture(t)
+		o.DeleteAccount(o.people[1])
+		if o.WaitAndSettle(time.Minute); o.CountRowsWith("canary") > 0 {
+			t.Errorf("%d rows still have their addresses", o.CountRowsWith("canary"))
 		}
 	})
 }
 
-func TestOwnGatheringsOfAHundredTribesAreListedUnderTheSmallestLimits(t *testing.T) {
-	o := &outing{discussion: newDiscussion(t, 2)}
-	o.with(smallestSteps)
+func TestMeetups_ListsHundredTribesWithinMinimumLimits(t *testing.T) {
+	o := &meetupFixture{tribeFixture: newTribeFixture(t, 2)}
+	o.with(minimumLimits)
 	for i := range 99 {
-		o.found(fmt.Sprintf("Club %c%c", 'a'+i/10, 'a'+i%10) + strings.Repeat("x", i%90))
-		o.seq = o.announce(o.people[0], &pb.CreateGatheringRequest{})
-		o.answer(o.people[1], pb.Attendance_GOING)
+		o.createTribeWithPost(fmt.Sprintf("Club %c%c", 'a'+i/10, 'a'+i%10) + strings.Repeat("x", i%90))
+		o.seq = o.create(o.people[0], &pb.CreateGatheringRequest{})
+		o.rsvp(o.people[1], pb.Attendance_GOING)
 	}
-	if _, refused := o.try(o.people[1], "Gatherings.Mine", &pb.MyGatheringsRequest{}); refused != nil {
+	if _, refused := o.Try(o.people[1], "Gatherings.Mine", &pb.MyGatheringsRequest{}); refused != nil {
 		t.Errorf("the list: %v", refused)
 	}
-	if out := o.callInside(o.people[1], "Calendars.Read", &pb.ReadCalendarRequest{}); out.Err != nil || strings.Count(fmt.Sprint(out.Reply), "BEGIN:VEVENT") != 99 {
+	if out := o.CallInternal(o.people[1], "Calendars.Read", &pb.ReadCalendarRequest{}); out.Err != nil || strings.Count(fmt.Sprint(out.Reply), "BEGIN:VEVENT") != 99 {
 		t.Errorf("the calendar has %d of 99 dates: %v", strings.Count(fmt.Sprint(out.Reply), "BEGIN:VEVENT"), out.Err)
 	}
 }
 
-func TestFollowersAreRemindedUnderTheSmallestLimits(t *testing.T) {
-	o := &outing{discussion: newDiscussion(t, 121)}
-	o.with(smallestSteps)
+func TestMeetups_RemindsFollowersWithinMinimumLimits(t *testing.T) {
+	o := &meetupFixture{tribeFixture: newTribeFixture(t, 121)}
+	o.with(minimumLimits)
 	do[*pb.SetPrivacyResponse](o.server, o.people[0], "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
-	o.seq = o.announce(o.people[0], &pb.CreateGatheringRequest{Readers: &pb.Readers{Kind: pb.Readers_FOLLOWERS}})
+	o.seq = o.create(o.people[0], &pb.CreateGatheringRequest{Readers: &pb.Readers{Kind: pb.Readers_FOLLOWERS}})
 	for _, p := range o.people[1:] {
 		o.follow(p, o.people[0].User)
-		o.answer(p, pb.Attendance_GOING)
+		o.rsvp(p, pb.Attendance_GOING)
 	}
-	if o.after(9 * 24 * time.Hour); o.told(pb.PostNotice_TOMORROW) != 120 {
-		t.Errorf("%d of 120 were reminded", o.told(pb.PostNotice_TOMORROW))
+	if o.WaitAndSettle(9 * 24 * time.Hour); o.countNotified(pb.PostNotice_TOMORROW) != 120 {
+		t.Errorf("%d of 120 were reminded", o.countNotified(pb.PostNotice_TOMORROW))
 	}
 }
 
-func TestACalendarThatIsFullLeavesOutItsLatestDates(t *testing.T) {
-	o := &outing{discussion: newDiscussion(t, 1)}
+func TestMeetups_FullCalendarOmitsLatestDates(t *testing.T) {
+	o := &meetupFixture{tribeFixture: newTribeFixture(t, 1)}
 	daily := &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}
-	o.announce(o.people[0], &pb.CreateGatheringRequest{Title: "Soon", Repetition: daily})
+	o.create(o.people[0], &pb.CreateGatheringRequest{Title: "Soon", Repetition: daily})
 	for _, name := range strings.Fields("Hikers Bakers Singers Readers Runners Divers Climbers Dancers Gardeners") {
-		o.found(name)
-		o.announce(o.people[0], &pb.CreateGatheringRequest{Starts: "2027-01-10T10:00", Ends: "2027-01-10T12:00", Repetition: daily})
+		o.createTribeWithPost(name)
+		o.create(o.people[0], &pb.CreateGatheringRequest{Starts: "2027-01-10T10:00", Ends: "2027-01-10T12:00", Repetition: daily})
 	}
-	calendar := o.callInside(o.people[0], "Calendars.Read", &pb.ReadCalendarRequest{}).Reply.(*pb.ReadCalendarResponse).Calendar
+	calendar := o.CallInternal(o.people[0], "Calendars.Read", &pb.ReadCalendarRequest{}).Reply.(*pb.ReadCalendarResponse).Calendar
 	if n := strings.Count(calendar, "SUMMARY:Soon"); n != 53 {
 		t.Errorf("it has %d of the 53 next dates, and %d of the next year", n, strings.Count(calendar, "SUMMARY:Paddle"))
 	}
 }
 
-func TestSeatsAreNotLostInSilenceToAClockThatWasAhead(t *testing.T) {
-	o := newOuting(t, 2, &pb.CreateGatheringRequest{})
-	o.answer(o.people[1], pb.Attendance_GOING)
-	o.after(60 * 24 * time.Hour)
-	o.after(-60 * 24 * time.Hour)
+func TestMeetups_FastClockDropsNoSeatSilently(t *testing.T) {
+	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
+	o.rsvp(o.people[1], pb.Attendance_GOING)
+	o.WaitAndSettle(60 * 24 * time.Hour)
+	o.WaitAndSettle(-60 * 24 * time.Hour)
 	if err := o.Recall(); err != nil {
 		t.Fatal(err)
 	}
 	got := o.get(o.people[1])
-	if _, refused := o.goes(o.people[1], 1, 0); refused != nil && !got.Cancelled {
+	if _, refused := o.attend(o.people[1], 1, 0); refused != nil && !got.Cancelled {
 		t.Errorf("it is nine days ahead and not called off, they have %v and the notices %v, and an answer gets: %v", got.Mine, o.notices(o.people[1]), refused)
 	}
 }
 
-func TestSeatsStayWithThoseForWhomAGatheringStillIs(t *testing.T) {
-	o := newOuting(t, 3, &pb.CreateGatheringRequest{Seats: 1})
-	o.answer(o.people[1], pb.Attendance_GOING)
-	o.answer(o.people[2], pb.Attendance_GOING)
+func TestMeetups_RemainingAudienceKeepsSeats(t *testing.T) {
+	o := newMeetupFixture(t, 3, &pb.CreateGatheringRequest{Seats: 1})
+	o.rsvp(o.people[1], pb.Attendance_GOING)
+	o.rsvp(o.people[2], pb.Attendance_GOING)
 	readers := &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: []string{o.people[2].User}}
 	do[*pb.ChangePostResponse](o.server, o.people[0], "Posts.Change", &pb.ChangePostRequest{ConversationId: o.tribe, Seq: o.seq, Readers: readers})
-	if o.after(time.Second); o.get(o.people[2]).Mine.State != pb.Attendance_GOING {
+	if o.WaitAndSettle(time.Second); o.get(o.people[2]).Mine.State != pb.Attendance_GOING {
 		t.Errorf("the only one who can read it has %v", o.get(o.people[2]).Mine)
 	}
 }
 
-func TestANewAddressIsOneNoticeForAllDates(t *testing.T) {
-	o := newOuting(t, 2, &pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 4}})
+func TestMeetups_NewAddressNotifiesOnceForAllDates(t *testing.T) {
+	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 4}})
 	for date := range uint32(3) {
-		_, _ = o.goes(o.people[1], date+2, 0)
+		_, _ = o.attend(o.people[1], date+2, 0)
 	}
 	do[*pb.ChangeGatheringResponse](o.server, o.people[0], "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Address: proto.String("The bridge")})
-	o.after(time.Second)
+	o.WaitAndSettle(time.Second)
 	if all := o.notices(o.people[1]); len(all) != 1 || all[0].Date != 2 {
 		t.Errorf("they find %v, want one notice about their first date", all)
 	}
 }
 
-func TestAModeratorWhoIsBlockedGetsNoSeatAndNoAddress(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestMeetups_BlockedModeratorGetsNoSeatOrAddress(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	seq := p.run("bob", "Gatherings.Create", `conversation_id: %d title: "Dinner" zone: "UTC" starts: "2026-01-03T10:00" ends: "2026-01-03T11:00" address: "5 Elm St"`, tribe).(*pb.CreateGatheringResponse).Seq
 	going := &pb.AnswerGatheringRequest{ConversationId: tribe, Seq: seq, State: pb.Attendance_GOING}
-	p.own("ann", going)
+	p.runAsServer("ann", going)
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
-	_, refused := p.try(caller(1, "ann"), "Gatherings.Answer", going)
+	_, refused := p.Try(caller(1, "ann"), "Gatherings.Answer", going)
 	if got := p.run("ann", "Gatherings.Get", "conversation_id: %d seq: %d", tribe, seq).(*pb.GetGatheringResponse).Gathering; refused == nil || got.Address != "" || got.Going != 0 {
 		t.Errorf("her answer gets %v and she sees %v, want a refusal, no address and no seat", refused, got)
 	}

@@ -15,38 +15,38 @@ import (
 	"kith/gateway/wire"
 )
 
-// An outing is a tribe with a gathering on 10 January 2026, which the first person organises. Steps have the smallest limits.
-type outing struct {
-	*discussion
+// An meetupFixture is a tribe with a gathering on 10 January 2026, which the first person organises. Steps have the smallest limits.
+type meetupFixture struct {
+	*tribeFixture
 	seq uint64
 }
 
-func newOuting(t *testing.T, members int, req *pb.CreateGatheringRequest) *outing {
-	o := &outing{discussion: newDiscussion(t, members)}
+func newMeetupFixture(t *testing.T, members int, req *pb.CreateGatheringRequest) *meetupFixture {
+	o := &meetupFixture{tribeFixture: newTribeFixture(t, members)}
 	pol, _ := policy.Profile("dev")
 	entity.StepWrites.Set(&pol, 1000)
 	entity.StepReads.Set(&pol, 2000)
 	o.Policy(pol)
-	o.seq = do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.complete(req)).Seq
+	o.seq = do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.withDefaults(req)).Seq
 	return o
 }
 
-func (o *outing) complete(req *pb.CreateGatheringRequest) *pb.CreateGatheringRequest {
+func (o *meetupFixture) withDefaults(req *pb.CreateGatheringRequest) *pb.CreateGatheringRequest {
 	all := &pb.CreateGatheringRequest{ConversationId: o.tribe, Title: "Paddle", Address: "canary lane", Zone: "UTC", Starts: "2026-01-10T10:00", Ends: "2026-01-10T12:00"}
 	proto.Merge(all, req)
 	return all
 }
 
-func (o *outing) answer(who entity.Caller, state pb.Attendance_State) *pb.Attendance {
+func (o *meetupFixture) rsvp(who entity.Caller, state pb.Attendance_State) *pb.Attendance {
 	return do[*pb.AnswerGatheringResponse](o.server, who, "Gatherings.Answer", &pb.AnswerGatheringRequest{ConversationId: o.tribe, Seq: o.seq, State: state}).Mine
 }
 
-func (o *outing) get(who entity.Caller) *pb.GatheringItem {
+func (o *meetupFixture) get(who entity.Caller) *pb.GatheringItem {
 	return do[*pb.GetGatheringResponse](o.server, who, "Gatherings.Get", &pb.GetGatheringRequest{ConversationId: o.tribe, Seq: o.seq}).Gathering
 }
 
-// told counts the people whose latest notice has a reason.
-func (o *outing) told(why pb.PostNotice_Why) (n int) {
+// countNotified counts the people whose latest notice has a reason.
+func (o *meetupFixture) countNotified(why pb.PostNotice_Why) (n int) {
 	for _, p := range o.people {
 		if all := do[*pb.ActivityResponse](o.server, p, "Notices.List", &pb.ActivityRequest{}).Notices; len(all) > 0 && all[0].Why == why {
 			n++
@@ -55,81 +55,81 @@ func (o *outing) told(why pb.PostNotice_Why) (n int) {
 	return n
 }
 
-func TestHundredsMoveUpAreToldAndAreForgottenInPages(t *testing.T) {
-	o := newOuting(t, 351, &pb.CreateGatheringRequest{Seats: 10})
+func TestMeetups_LargeWaitlistIsProcessedInPages(t *testing.T) {
+	o := newMeetupFixture(t, 351, &pb.CreateGatheringRequest{Seats: 10})
 	for i, p := range o.people[1:] {
-		if got, want := o.answer(p, pb.Attendance_GOING).Place, max(0, i-9); int(got) != want {
+		if got, want := o.rsvp(p, pb.Attendance_GOING).Place, max(0, i-9); int(got) != want {
 			t.Fatalf("person %d waits on place %d, want %d", i, got, want)
 		}
 	}
 	do[*pb.ChangeGatheringResponse](o.server, o.people[0], "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Seats: proto.Uint32(330)})
-	o.after(time.Second)
-	if last, next := o.get(o.people[330]), o.get(o.people[331]); last.Going != 330 || last.Address == "" || next.Mine.Place != 1 || next.Address != "" || o.told(pb.PostNotice_SEATED) != 320 {
-		t.Errorf("with 330 seats %d were told, the last to get one has %v, and the next %v", o.told(pb.PostNotice_SEATED), last, next)
+	o.WaitAndSettle(time.Second)
+	if last, next := o.get(o.people[330]), o.get(o.people[331]); last.Going != 330 || last.Address == "" || next.Mine.Place != 1 || next.Address != "" || o.countNotified(pb.PostNotice_SEATED) != 320 {
+		t.Errorf("with 330 seats %d were told, the last to get one has %v, and the next %v", o.countNotified(pb.PostNotice_SEATED), last, next)
 	}
-	if o.after(9 * 24 * time.Hour); o.told(pb.PostNotice_TOMORROW) != 330 {
-		t.Errorf("%d were reminded, want the 330 with seats", o.told(pb.PostNotice_TOMORROW))
+	if o.WaitAndSettle(9 * 24 * time.Hour); o.countNotified(pb.PostNotice_TOMORROW) != 330 {
+		t.Errorf("%d were reminded, want the 330 with seats", o.countNotified(pb.PostNotice_TOMORROW))
 	}
-	o.after(31 * 24 * time.Hour)
-	if got := o.get(o.people[330]); got.Going+got.Waiting > 0 || got.Mine != nil || o.rowsWith("canary")+o.verify("at the end") > 0 {
-		t.Errorf("a month later there is %v, and %d rows have the address", got, o.rowsWith("canary"))
+	o.WaitAndSettle(31 * 24 * time.Hour)
+	if got := o.get(o.people[330]); got.Going+got.Waiting > 0 || got.Mine != nil || o.CountRowsWith("canary")+o.verify("at the end") > 0 {
+		t.Errorf("a month later there is %v, and %d rows have the address", got, o.CountRowsWith("canary"))
 	}
 }
 
 // The tells of a tribe wait in one line, with those of its bans and erasures.
-func TestManyMovesTellManyGuestsOnce(t *testing.T) {
-	o := newOuting(t, 200, &pb.CreateGatheringRequest{})
+func TestMeetups_RepeatedReschedulingNotifiesOnce(t *testing.T) {
+	o := newMeetupFixture(t, 200, &pb.CreateGatheringRequest{})
 	for _, p := range o.people[1:] {
-		o.answer(p, pb.Attendance_GOING)
+		o.rsvp(p, pb.Attendance_GOING)
 	}
 	for minute := range 10 {
 		starts := fmt.Sprintf("2026-01-10T11:0%d", minute)
 		do[*pb.MoveGatheringResponse](o.server, o.people[0], "Gatherings.Move", &pb.MoveGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Starts: starts, Ends: "2026-01-10T12:00"})
 	}
-	if n := o.told(pb.PostNotice_RESCHEDULED); n != 30 {
+	if n := o.countNotified(pb.PostNotice_RESCHEDULED); n != 30 {
 		t.Errorf("the moves themselves have told %d people, want one page", n)
 	}
-	if o.after(time.Second); o.told(pb.PostNotice_RESCHEDULED) != 199 {
-		t.Errorf("%d were told, want all 199", o.told(pb.PostNotice_RESCHEDULED))
+	if o.WaitAndSettle(time.Second); o.countNotified(pb.PostNotice_RESCHEDULED) != 199 {
+		t.Errorf("%d were told, want all 199", o.countNotified(pb.PostNotice_RESCHEDULED))
 	}
 }
 
-func TestAllWhoWouldHaveComeHearThatThePostWasDeleted(t *testing.T) {
-	o := newOuting(t, 251, &pb.CreateGatheringRequest{Seats: 120})
+func TestMeetups_DeletionNotifiesAttendees(t *testing.T) {
+	o := newMeetupFixture(t, 251, &pb.CreateGatheringRequest{Seats: 120})
 	for _, p := range o.people[1:250] {
-		o.answer(p, pb.Attendance_GOING)
+		o.rsvp(p, pb.Attendance_GOING)
 	}
-	o.answer(o.people[250], pb.Attendance_NOT_GOING)
+	o.rsvp(o.people[250], pb.Attendance_NOT_GOING)
 	do[*pb.RevokeResponse](o.server, o.people[0], "Messages.Revoke", &pb.RevokeRequest{ConversationId: o.tribe, Seq: o.seq})
-	if o.after(time.Second); o.told(pb.PostNotice_CALLED_OFF) != 249 || o.rowsWith("canary")+o.verify("at the end") > 0 {
-		t.Errorf("%d were told, want 249; %d rows have the address", o.told(pb.PostNotice_CALLED_OFF), o.rowsWith("canary"))
+	if o.WaitAndSettle(time.Second); o.countNotified(pb.PostNotice_CALLED_OFF) != 249 || o.CountRowsWith("canary")+o.verify("at the end") > 0 {
+		t.Errorf("%d were told, want 249; %d rows have the address", o.countNotified(pb.PostNotice_CALLED_OFF), o.CountRowsWith("canary"))
 	}
 }
 
-func TestAnErasedPersonLeavesTheirSeatAndTakesTheirAddress(t *testing.T) {
-	o := newOuting(t, 4, &pb.CreateGatheringRequest{Seats: 1})
-	o.limit("account_delete_messages", false)
-	o.answer(o.people[1], pb.Attendance_GOING)
-	o.answer(o.people[2], pb.Attendance_GOING)
-	o.deleteAccount(o.people[1])
-	if o.after(time.Second); o.get(o.people[2]).Mine.State != pb.Attendance_GOING {
+func TestMeetups_ErasureFreesSeatAndDeletesAddress(t *testing.T) {
+	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{Seats: 1})
+	o.SetLimit("account_delete_messages", false)
+	o.rsvp(o.people[1], pb.Attendance_GOING)
+	o.rsvp(o.people[2], pb.Attendance_GOING)
+	o.DeleteAccount(o.people[1])
+	if o.WaitAndSettle(time.Second); o.get(o.people[2]).Mine.State != pb.Attendance_GOING {
 		t.Errorf("the next has %v, want the seat", o.get(o.people[2]).Mine)
 	}
-	o.deleteAccount(o.people[0])
-	o.after(time.Second)
-	if got := o.get(o.people[2]); !got.Cancelled || got.By != "" || o.rowsWith("canary")+o.verify("at the end") > 0 {
-		t.Errorf("without its organiser there is %v, and %d rows have the address", got, o.rowsWith("canary"))
+	o.DeleteAccount(o.people[0])
+	o.WaitAndSettle(time.Second)
+	if got := o.get(o.people[2]); !got.Cancelled || got.By != "" || o.CountRowsWith("canary")+o.verify("at the end") > 0 {
+		t.Errorf("without its organiser there is %v, and %d rows have the address", got, o.CountRowsWith("canary"))
 	}
 }
 
 // Somebody who has answered for as many dates as they can must still be able to leave, or be banned.
-func TestATribeFullOfGatheringsStaysWithinTheLimits(t *testing.T) {
+func TestMeetups_FullTribeStaysWithinLimits(t *testing.T) {
 	long := &pb.CreateGatheringRequest{Description: strings.Repeat("\"🛶", 500), Address: strings.Repeat("🛶", 300), Seats: 1, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}
-	o := newOuting(t, 3, long)
+	o := newMeetupFixture(t, 3, long)
 	seqs, refused := []uint64{o.seq}, (*entity.Error)(nil)
 	for refused == nil {
 		var reply proto.Message
-		if reply, refused = o.try(o.people[0], "Gatherings.Create", o.complete(long)); refused == nil {
+		if reply, refused = o.Try(o.people[0], "Gatherings.Create", o.withDefaults(long)); refused == nil {
 			seqs = append(seqs, reply.(*pb.CreateGatheringResponse).Seq)
 		}
 	}
@@ -139,7 +139,7 @@ func TestATribeFullOfGatheringsStaysWithinTheLimits(t *testing.T) {
 	for _, p := range o.people[1:] {
 		for i := range 121 {
 			req := &pb.AnswerGatheringRequest{ConversationId: o.tribe, Seq: seqs[i%100], Date: uint32(1 + i/100), State: pb.Attendance_GOING}
-			if _, refused := o.try(p, "Gatherings.Answer", req); (refused != nil) != (i == 120) {
+			if _, refused := o.Try(p, "Gatherings.Answer", req); (refused != nil) != (i == 120) {
 				t.Fatalf("answer %d: %v", i+1, refused)
 			}
 		}
@@ -156,15 +156,15 @@ func TestATribeFullOfGatheringsStaysWithinTheLimits(t *testing.T) {
 		}
 	}
 	do[*pb.RemoveResponse](o.server, o.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: o.tribe, UserId: o.people[1].User})
-	if o.after(time.Second); o.get(o.people[2]).Mine.State != pb.Attendance_GOING || o.verify("at the end") > 0 {
+	if o.WaitAndSettle(time.Second); o.get(o.people[2]).Mine.State != pb.Attendance_GOING || o.verify("at the end") > 0 {
 		t.Errorf("the next has %v, want the seat", o.get(o.people[2]).Mine)
 	}
 }
 
-func TestPagesOfDatesHaveEachOnceInOrder(t *testing.T) {
-	o := newOuting(t, 2, &pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 5}})
+func TestMeetups_DatesArePaginatedInOrder(t *testing.T) {
+	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 5}})
 	for _, readers := range []pb.Readers_Kind{pb.Readers_ONLY_ME, pb.Readers_MEMBERS} {
-		do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{
+		do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{
 			Title: readers.String(), Readers: &pb.Readers{Kind: readers}, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Interval: 2, Times: 2},
 		}))
 	}
@@ -183,9 +183,9 @@ func TestPagesOfDatesHaveEachOnceInOrder(t *testing.T) {
 	}
 }
 
-func TestWhoWasTurnedAwayCanBeLetBack(t *testing.T) {
-	p := newPocket(t)
-	tribe, seq := p.outing()
+func TestMeetups_RemovedAttendeeCanBeReadmitted(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, seq := p.createMutedMeetup()
 	p.run("ann", "Gatherings.TurnAway", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
 	if away := p.run("ann", "Gatherings.People", "conversation_id: %d seq: %d state: TURNED_AWAY", tribe, seq).(*pb.GatheringPeopleResponse).People; len(away) != 1 {
 		t.Errorf("turned away are %v, want bob", away)
@@ -194,12 +194,12 @@ func TestWhoWasTurnedAwayCanBeLetBack(t *testing.T) {
 	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 }
 
-func TestWhoWalksIntoATribeDoesNotSeeThatSomebodyReservedComes(t *testing.T) {
-	o := newOuting(t, 4, &pb.CreateGatheringRequest{})
+func TestMeetups_NewMemberDoesNotSeePrivateAttendee(t *testing.T) {
+	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{})
 	open, reserved, eve := o.people[1], o.people[2], o.people[3]
 	do[*pb.SetPrivacyResponse](o.server, reserved, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_PROFILE, Audience: pb.Audience_ACQUAINTED})
-	o.answer(open, pb.Attendance_GOING)
-	o.answer(reserved, pb.Attendance_GOING)
+	o.rsvp(open, pb.Attendance_GOING)
+	o.rsvp(reserved, pb.Attendance_GOING)
 	got := do[*pb.GatheringPeopleResponse](o.server, eve, "Gatherings.People", &pb.GatheringPeopleRequest{ConversationId: o.tribe, Seq: o.seq}).People
 	if len(got) != 1 || got[0].UserId != open.User {
 		t.Errorf("she sees %v, want only %s", got, open.User)
@@ -207,75 +207,75 @@ func TestWhoWalksIntoATribeDoesNotSeeThatSomebodyReservedComes(t *testing.T) {
 }
 
 // Anybody who has its address can ask for it many times at once, and not read the answers.
-func TestACalendarOfLongTextsStaysSmall(t *testing.T) {
+func TestMeetups_CalendarSizeIsBounded(t *testing.T) {
 	long := &pb.CreateGatheringRequest{Description: strings.Repeat("🛶", 1000), Address: strings.Repeat("🛶", 300), Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}
-	o := newOuting(t, 1, long)
+	o := newMeetupFixture(t, 1, long)
 	for range 9 {
-		do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.complete(long))
+		do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.withDefaults(long))
 	}
-	if got := serverCalls[*pb.ReadCalendarResponse](o.server, o.people[0], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar; len(got) > 400<<10 || !strings.Contains(got, "Paddle") {
+	if got := doAsServer[*pb.ReadCalendarResponse](o.server, o.people[0], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar; len(got) > 400<<10 || !strings.Contains(got, "Paddle") {
 		t.Errorf("it has %d bytes", len(got))
 	}
 }
 
-func TestAFloodOfDatesLeavesInACalendarWhatItsReaderHasAnswered(t *testing.T) {
-	o := newOuting(t, 3, &pb.CreateGatheringRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
-	o.answer(o.people[1], pb.Attendance_GOING)
+func TestMeetups_FloodKeepsAnsweredDatesInCalendar(t *testing.T) {
+	o := newMeetupFixture(t, 3, &pb.CreateGatheringRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
+	o.rsvp(o.people[1], pb.Attendance_GOING)
 	for range 10 {
-		do[*pb.CreateGatheringResponse](o.server, o.people[2], "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}))
+		do[*pb.CreateGatheringResponse](o.server, o.people[2], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}))
 	}
-	if got := serverCalls[*pb.ReadCalendarResponse](o.server, o.people[1], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar; strings.Count(got, "SUMMARY:Real") != 1 {
+	if got := doAsServer[*pb.ReadCalendarResponse](o.server, o.people[1], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar; strings.Count(got, "SUMMARY:Real") != 1 {
 		t.Error("it is missing, or there twice")
 	}
 }
 
-func TestAFewMembersDoNotUseUpTheGatheringsOfATribe(t *testing.T) {
-	o := newOuting(t, 16, &pb.CreateGatheringRequest{})
+func TestMeetups_FewMembersCannotExhaustQuota(t *testing.T) {
+	o := newMeetupFixture(t, 16, &pb.CreateGatheringRequest{})
 	for _, p := range o.people[1:15] {
 		for range 20 {
-			_, _ = o.try(p, "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{}))
+			_, _ = o.Try(p, "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{}))
 		}
 	}
-	do[*pb.CreateGatheringResponse](o.server, o.people[15], "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{}))
+	do[*pb.CreateGatheringResponse](o.server, o.people[15], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{}))
 }
 
-func TestNothingIsPlannedBeyondTheLifeOfItsPostOrItsFile(t *testing.T) {
-	o := newOuting(t, 2, &pb.CreateGatheringRequest{})
+func TestMeetups_CannotOutlastPostOrFile(t *testing.T) {
+	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
 	o.with(map[string]any{"message_life": 720 * time.Hour, "file_life": 168 * time.Hour})
 	ann := o.people[0]
-	if _, refused := o.try(ann, "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})); refused == nil {
+	if _, refused := o.Try(ann, "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})); refused == nil {
 		t.Error("a gathering is accepted that its post will not live to see")
 	}
 	for day, accepted := range map[int]bool{3: true, 10: false} {
-		req := &pb.ScheduleRequest{ConversationId: o.tribe, Content: o.picture(ann), At: time.Date(2026, 1, day, 0, 0, 0, 0, time.UTC).UnixMilli()}
-		if _, refused := o.try(ann, "Timers.Schedule", req); (refused == nil) != accepted {
+		req := &pb.ScheduleRequest{ConversationId: o.tribe, Content: o.uploadImage(ann), At: time.Date(2026, 1, day, 0, 0, 0, 0, time.UTC).UnixMilli()}
+		if _, refused := o.Try(ann, "Timers.Schedule", req); (refused == nil) != accepted {
 			t.Errorf("a picture for day %d: %v", day, refused)
 		}
 	}
 }
 
-func TestPastDatesLeaveRoomInACalendarForThoseToCome(t *testing.T) {
+func TestMeetups_PastDatesLeaveRoomInCalendar(t *testing.T) {
 	for series, description := range map[int]string{19: "", 6: strings.Repeat("ж", 1000)} {
-		o := newOuting(t, 2, &pb.CreateGatheringRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
+		o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
 		for range series {
-			do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{Description: description, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 28}}))
+			do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{Description: description, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 28}}))
 		}
-		o.after(38 * 24 * time.Hour)
+		o.WaitAndSettle(38 * 24 * time.Hour)
 		for i, tribe := range []uint64{0, o.tribe} {
-			if got := serverCalls[*pb.ReadCalendarResponse](o.server, o.people[i], &pb.ReadCalendarRequest{TribeId: tribe}).Calendar; !strings.Contains(got, "SUMMARY:Real") {
+			if got := doAsServer[*pb.ReadCalendarResponse](o.server, o.people[i], &pb.ReadCalendarRequest{TribeId: tribe}).Calendar; !strings.Contains(got, "SUMMARY:Real") {
 				t.Errorf("after %d series, calendar %d lacks the only date that is to come", series, i)
 			}
 		}
 	}
 }
 
-func TestGatheringsThatWereCalledOffLeaveRoomForOthers(t *testing.T) {
-	o := newOuting(t, 1, &pb.CreateGatheringRequest{})
+func TestMeetups_CancellationFreesQuota(t *testing.T) {
+	o := newMeetupFixture(t, 1, &pb.CreateGatheringRequest{})
 	for range 99 {
-		o.announce(o.people[0], &pb.CreateGatheringRequest{})
+		o.create(o.people[0], &pb.CreateGatheringRequest{})
 	}
 	hasRoom := func() bool {
-		_, refused := o.try(o.people[0], "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{}))
+		_, refused := o.Try(o.people[0], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{}))
 		return refused == nil
 	}
 	before := hasRoom()
@@ -285,12 +285,12 @@ func TestGatheringsThatWereCalledOffLeaveRoomForOthers(t *testing.T) {
 	}
 }
 
-func TestHiddenGatheringsDoNotUseUpThoseForAll(t *testing.T) {
-	o := newOuting(t, 7, &pb.CreateGatheringRequest{})
+func TestMeetups_HiddenMeetupsDoNotUsePublicQuota(t *testing.T) {
+	o := newMeetupFixture(t, 7, &pb.CreateGatheringRequest{})
 	for _, p := range o.people[1:6] {
 		for range 20 {
-			o.try(p, "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}))
+			o.Try(p, "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}))
 		}
 	}
-	do[*pb.CreateGatheringResponse](o.server, o.people[6], "Gatherings.Create", o.complete(&pb.CreateGatheringRequest{}))
+	do[*pb.CreateGatheringResponse](o.server, o.people[6], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{}))
 }

@@ -16,17 +16,17 @@ import (
 	"kith/actors/sim"
 )
 
-// games declares two types of content. Clients can send "dice" with the value 6. Only the
+// gamesFeature declares two types of content. Clients can send "dice" with the value 6. Only the
 // feature sends "prize": the announcement of a group makes it send one, with the type and the
 // value in the announcement.
-var games = entity.Feature{Name: "games", Parts: []entity.Part{
+var gamesFeature = entity.Feature{Name: "games", Parts: []entity.Part{
 	conversation.Content("prize", conversation.ContentRules{}),
 	conversation.Content("dice", conversation.ContentRules{
-		Custom: func(_ *policy.Policy, data string) error { return six(data) },
-		Mark:   func(_ *policy.Policy, e *pb.TextEntity) error { return six(e.Value) },
+		Custom: func(_ *policy.Policy, data string) error { return validateSix(data) },
+		Mark:   func(_ *policy.Policy, e *pb.TextEntity) error { return validateSix(e.Value) },
 	}),
 	entity.After(func(tx *entity.Tx, changed *pb.GroupChanged) error {
-		for _, content := range []*pb.Content{custom("prize", changed.Announcement), marked("prize", changed.Announcement)} {
+		for _, content := range []*pb.Content{customContent("prize", changed.Announcement), markedContent("prize", changed.Announcement)} {
 			if err := conversation.ValidateContent(tx, content, "prize"); err != nil {
 				return err
 			}
@@ -36,29 +36,29 @@ var games = entity.Feature{Name: "games", Parts: []entity.Part{
 	}),
 }}
 
-func six(value string) error {
+func validateSix(value string) error {
 	if value != "6" {
 		return entity.Errorf(entity.Invalid, "dice show 6")
 	}
 	return nil
 }
 
-func custom(name, data string) *pb.Content {
+func customContent(name, data string) *pb.Content {
 	return &pb.Content{Type: &pb.Content_Custom{Custom: &pb.Custom{Type: name, Data: data}}}
 }
 
-func marked(name, value string) *pb.Content {
+func markedContent(name, value string) *pb.Content {
 	return &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "x", Entities: []*pb.TextEntity{{Type: name, Length: 1, Value: value}}}}}
 }
 
-// TestContentOfAFeatureIsCheckedEverywhere sends content with every method that clients can send
+// TestMessages_CustomContentIsValidatedEverywhere sends content with every method that clients can send
 // content with.
-func TestContentOfAFeatureIsCheckedEverywhere(t *testing.T) {
-	c := newCrowd(t, 1, slices.Concat(feature.All, []entity.Feature{games})...)
+func TestMessages_CustomContentIsValidatedEverywhere(t *testing.T) {
+	c := newUnreadFixture(t, 1, slices.Concat(feature.All, []entity.Feature{gamesFeature})...)
 	who, team := c.members[0], c.team
-	sent := do[*pb.SendResponse](c.server, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: say("hello")})
+	sent := do[*pb.SendResponse](c.server, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: textContent("hello")})
 	later := sent.At + 3_600_000
-	waiting := do[*pb.ScheduleResponse](c.server, who, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: say("hello"), At: later})
+	waiting := do[*pb.ScheduleResponse](c.server, who, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: textContent("hello"), At: later})
 	room := do[*pb.CreateRoomResponse](c.server, who, "Rooms.Create", &pb.CreateRoomRequest{Name: "room"}).ConversationId
 	c.Guests = sim.Guests{{}: {who.User}}
 	requests := map[string]func(*pb.Content) proto.Message{
@@ -80,15 +80,15 @@ func TestContentOfAFeatureIsCheckedEverywhere(t *testing.T) {
 			return &pb.SetDraftRequest{ConversationId: team, Text: c.GetText().Text, Entities: c.GetText().Entities}
 		},
 	}
-	for _, m := range c.reg.Methods() {
-		if m.Internal || !contains(m.New().ProtoReflect().Descriptor(), (&pb.TextEntity{}).ProtoReflect().Descriptor(), nil) {
+	for _, m := range c.Registry.Methods() {
+		if m.Internal || !hasFieldOfType(m.New().ProtoReflect().Descriptor(), (&pb.TextEntity{}).ProtoReflect().Descriptor(), nil) {
 			continue
 		}
 		if requests[m.Name] == nil {
 			t.Errorf("clients can send content with %s: add a request to this test", m.Name)
 			continue
 		}
-		for _, as := range []func(name, value string) *pb.Content{custom, marked} {
+		for _, as := range []func(name, value string) *pb.Content{customContent, markedContent} {
 			for _, try := range []struct{ name, value, want string }{
 				{"prize", "6", "denied"}, {"dice", "7", "invalid"}, {"dice", "6", ""}, {"chess", "7", ""},
 			} {
@@ -97,7 +97,7 @@ func TestContentOfAFeatureIsCheckedEverywhere(t *testing.T) {
 					continue
 				}
 				got := ""
-				if _, refused := c.try(who, m.Name, req); refused != nil {
+				if _, refused := c.Try(who, m.Name, req); refused != nil {
 					got = refused.Code.String()
 				}
 				if got != try.want {
@@ -108,8 +108,8 @@ func TestContentOfAFeatureIsCheckedEverywhere(t *testing.T) {
 	}
 }
 
-// contains reports whether a type of message has fields of another type, at any depth.
-func contains(in, what protoreflect.MessageDescriptor, above []protoreflect.FullName) bool {
+// hasFieldOfType reports whether a type of message has fields of another type, at any depth.
+func hasFieldOfType(in, what protoreflect.MessageDescriptor, above []protoreflect.FullName) bool {
 	if in.FullName() == what.FullName() {
 		return true
 	}
@@ -117,7 +117,7 @@ func contains(in, what protoreflect.MessageDescriptor, above []protoreflect.Full
 		return false
 	}
 	for i := range in.Fields().Len() {
-		if f := in.Fields().Get(i).Message(); f != nil && contains(f, what, append(above, in.FullName())) {
+		if f := in.Fields().Get(i).Message(); f != nil && hasFieldOfType(f, what, append(above, in.FullName())) {
 			return true
 		}
 	}
@@ -126,31 +126,31 @@ func contains(in, what protoreflect.MessageDescriptor, above []protoreflect.Full
 
 // What only a feature sends cannot be edited. If it is a text, its copies are plain texts;
 // otherwise it cannot be forwarded.
-func TestContentOfAFeatureStaysAsItWasSent(t *testing.T) {
-	c := newCrowd(t, 1, slices.Concat(feature.All, []entity.Feature{games})...)
+func TestMessages_FeatureContentIsImmutable(t *testing.T) {
+	c := newUnreadFixture(t, 1, slices.Concat(feature.All, []entity.Feature{gamesFeature})...)
 	who, text := c.members[0], "a cake"
-	custom := c.send(who, c.team, "hello") + 2 // After the event of the change.
+	custom := c.Send(who, c.team, "hello") + 2 // After the event of the change.
 	marked := custom + 1
 	do[*pb.ChangeGroupResponse](c.server, who, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: c.team, Announcement: &text})
 	for _, seq := range []uint64{custom, marked} {
-		_, refused := c.try(who, "Messages.Edit", &pb.EditRequest{ConversationId: c.team, Seq: seq, Content: say("two cakes")})
+		_, refused := c.Try(who, "Messages.Edit", &pb.EditRequest{ConversationId: c.team, Seq: seq, Content: textContent("two cakes")})
 		if refused == nil || refused.Code != entity.Denied {
 			t.Errorf("the edit of message %d: %v, want that it is denied", seq, refused)
 		}
 	}
-	_, refused := c.try(who, "Messages.Forward", &pb.ForwardRequest{ConversationId: c.team, Seqs: []uint64{custom}, ToConversationId: c.team})
+	_, refused := c.Try(who, "Messages.Forward", &pb.ForwardRequest{ConversationId: c.team, Seqs: []uint64{custom}, ToConversationId: c.team})
 	if refused == nil || refused.Code != entity.Denied {
 		t.Errorf("to forward a custom message: %v, want that it is denied", refused)
 	}
 	do[*pb.ForwardResponse](c.server, who, "Messages.Forward", &pb.ForwardRequest{ConversationId: c.team, Seqs: []uint64{marked}, ToConversationId: c.team})
 	page := do[*pb.HistoryResponse](c.server, who, "Messages.History", &pb.HistoryRequest{ConversationId: c.team, Limit: 1})
 	sent := &pb.MessageSent{}
-	if err := sent.UnmarshalVT(page.Events[0].Body); err != nil || !proto.Equal(sent.Content, say("x")) {
+	if err := sent.UnmarshalVT(page.Events[0].Body); err != nil || !proto.Equal(sent.Content, textContent("x")) {
 		t.Errorf("the copy has the content %v (%v), want a plain text", sent.Content, err)
 	}
 }
 
-func TestATypeOfContentBelongsToOneFeature(t *testing.T) {
+func TestMessages_ContentTypeHasOneOwner(t *testing.T) {
 	chess := entity.Feature{Name: "chess", Parts: []entity.Part{conversation.Content("poll", conversation.ContentRules{})}}
 	_, err := entity.New(slices.Concat(feature.All, []entity.Feature{chess})...)
 	if want := `polls and chess both define conversation.ContentRules "poll"`; err == nil || !strings.Contains(err.Error(), want) {

@@ -11,10 +11,10 @@ import (
 	"kith/actors/policy"
 )
 
-// clearing is the policy under which people can clear a direct conversation.
-var clearing = map[string]any{"revoke_direct_by_either": true, "revoke_window_direct": policy.Unlimited}
+// clearingPolicy is the policy under which people can clear a direct conversation.
+var clearingPolicy = map[string]any{"revoke_direct_by_either": true, "revoke_window_direct": policy.Unlimited}
 
-func TestOnlyWhoMayRevokeEveryMessageClearsAConversation(t *testing.T) {
+func TestMessages_ClearingNeedsRightToRevokeAll(t *testing.T) {
 	for name, pol := range map[string]map[string]any{
 		"only their own":  {"revoke_window_direct": policy.Unlimited},
 		"only for a time": {"revoke_direct_by_either": true},
@@ -22,16 +22,16 @@ func TestOnlyWhoMayRevokeEveryMessageClearsAConversation(t *testing.T) {
 		s := newServer(t)
 		s.with(pol)
 		ann, bob := caller(1, "ann"), caller(1, "bob")
-		chat := s.openDirect(ann, bob)
-		s.send(bob, chat, "mine")
-		_, err := s.try(ann, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: chat})
+		chat := s.OpenDirect(ann, bob)
+		s.Send(bob, chat, "mine")
+		_, err := s.Try(ann, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: chat})
 		if got := s.texts(bob, chat); err == nil || !slices.Equal(got, []string{"mine"}) {
 			t.Errorf("%s: Clear = %v and bob reads %q, want a refusal and his message", name, err, got)
 		}
 	}
 }
 
-func TestFormerMembersRevokeTheirOwnMessagesWithTheCopies(t *testing.T) {
+func TestMessages_FormerMemberRevokesOwnWithCopies(t *testing.T) {
 	ann, bob, cat := caller(1, "ann"), caller(1, "bob"), caller(1, "cat")
 	for name, end := range map[string]func(*server, uint64){
 		"left": func(s *server, team uint64) {
@@ -46,20 +46,20 @@ func TestFormerMembersRevokeTheirOwnMessagesWithTheCopies(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newServer(t)
-			team, chat := s.openGroup(ann), s.openDirect(ann, cat)
+			team, chat := s.CreateGroup(ann), s.OpenDirect(ann, cat)
 			do[*pb.JoinResponse](s, bob, "Groups.Join", &pb.JoinRequest{ConversationId: team})
 			do[*pb.SetRoleResponse](s, ann, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: team, UserId: "bob", Role: pb.Role_ADMIN})
-			old := s.send(bob, team, "long ago")
-			s.after(3 * 24 * time.Hour)
-			own, other := s.send(bob, team, "tulips"), s.send(ann, team, "roses")
+			old := s.Send(bob, team, "long ago")
+			s.WaitAndSettle(3 * 24 * time.Hour)
+			own, other := s.Send(bob, team, "tulips"), s.Send(ann, team, "roses")
 			s.forwardTo(ann, team, chat, own)
 			end(s, team)
 			do[*pb.RevokeResponse](s, bob, "Messages.Revoke", &pb.RevokeRequest{ConversationId: team, Seq: own})
-			if rows := s.rowsWith("tulips"); rows > 0 {
+			if rows := s.CountRowsWith("tulips"); rows > 0 {
 				t.Errorf("%d rows have the message, and cat reads %q", rows, s.texts(cat, chat))
 			}
 			for _, seq := range []uint64{old, other} { // Only an admin could.
-				if _, err := s.try(bob, "Messages.Revoke", &pb.RevokeRequest{ConversationId: team, Seq: seq}); err == nil {
+				if _, err := s.Try(bob, "Messages.Revoke", &pb.RevokeRequest{ConversationId: team, Seq: seq}); err == nil {
 					t.Errorf("bob has revoked message %d", seq)
 				}
 			}
@@ -67,7 +67,7 @@ func TestFormerMembersRevokeTheirOwnMessagesWithTheCopies(t *testing.T) {
 	}
 }
 
-func TestClientsLearnWhatTheyCanOffer(t *testing.T) {
+func TestMessages_ClientsLearnAllowedActions(t *testing.T) {
 	s := newServer(t)
 	s.with(map[string]any{"edit_window": time.Duration(0), "revoke_window_group": time.Minute, "revoke_window_direct": policy.Unlimited, "revoke_direct_by_either": true})
 	got := do[*pb.MessageLimitsResponse](s, caller(1, "ann"), "Messages.Limits", &pb.MessageLimitsRequest{})
@@ -76,7 +76,7 @@ func TestClientsLearnWhatTheyCanOffer(t *testing.T) {
 	}
 }
 
-func TestTextThatIsGoneIsInNoRow(t *testing.T) {
+func TestMessages_DeletedTextIsInNoRow(t *testing.T) {
 	const canary = "tulips at noon"
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ways := map[string]func(s *server, ab, seq uint64){
@@ -84,10 +84,10 @@ func TestTextThatIsGoneIsInNoRow(t *testing.T) {
 			do[*pb.RevokeResponse](s, alice, "Messages.Revoke", &pb.RevokeRequest{ConversationId: ab, Seq: seq})
 		},
 		"edited": func(s *server, ab, seq uint64) {
-			do[*pb.EditResponse](s, alice, "Messages.Edit", &pb.EditRequest{ConversationId: ab, Seq: seq, Content: say("roses")})
+			do[*pb.EditResponse](s, alice, "Messages.Edit", &pb.EditRequest{ConversationId: ab, Seq: seq, Content: textContent("roses")})
 		},
 		"edited and revoked": func(s *server, ab, seq uint64) {
-			do[*pb.EditResponse](s, alice, "Messages.Edit", &pb.EditRequest{ConversationId: ab, Seq: seq, Content: say(canary + "!")})
+			do[*pb.EditResponse](s, alice, "Messages.Edit", &pb.EditRequest{ConversationId: ab, Seq: seq, Content: textContent(canary + "!")})
 			do[*pb.RevokeResponse](s, alice, "Messages.Revoke", &pb.RevokeRequest{ConversationId: ab, Seq: seq})
 		},
 		"deleted by both": func(s *server, ab, seq uint64) {
@@ -100,27 +100,27 @@ func TestTextThatIsGoneIsInNoRow(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newServer(t)
 			ab := do[*pb.OpenDirectResponse](s, alice, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
-			seq := s.send(alice, ab, canary)
-			if n := s.rowsWith(canary); n != 1 {
+			seq := s.Send(alice, ab, canary)
+			if n := s.CountRowsWith(canary); n != 1 {
 				t.Errorf("the text is in %d rows, want 1", n)
 			}
 			end(s, ab, seq)
-			if n := s.rowsWith(canary); n != 0 {
+			if n := s.CountRowsWith(canary); n != 0 {
 				t.Errorf("the text is in %d rows, want 0", n)
 			}
 		})
 	}
 }
 
-// TestManyDeletedMessagesStayDeleted deletes more messages than are read at once.
-func TestManyDeletedMessagesStayDeleted(t *testing.T) {
+// TestMessages_ManyDeletionsPersist deletes more messages than are read at once.
+func TestMessages_ManyDeletionsPersist(t *testing.T) {
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
-	ab := s.openDirect(alice, bob)
+	ab := s.OpenDirect(alice, bob)
 	var deleted []uint64
 	hidden := map[uint64]bool{}
 	for i := range 600 {
-		if seq := s.send(alice, ab, fmt.Sprint(i)); i%2 == 0 {
+		if seq := s.Send(alice, ab, fmt.Sprint(i)); i%2 == 0 {
 			deleted, hidden[seq] = append(deleted, seq), true
 		}
 	}

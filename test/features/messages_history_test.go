@@ -14,15 +14,15 @@ const holeType = 1
 
 // A search by date must find the same message as a walk through all messages that a person may
 // see, even if a part of the log was deleted, hidden or is not visible to them.
-func TestADateLeadsToTheFirstMessageSince(t *testing.T) {
+func TestMessages_DateFindsFirstVisibleMessage(t *testing.T) {
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
-	team := s.openGroup(alice)
+	team := s.CreateGroup(alice)
 	hidden := true
 	do[*pb.ChangeGroupResponse](s, alice, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: team, HistoryHidden: &hidden})
 	day := func(messages int) {
 		for range messages {
-			s.send(alice, team, "hello")
+			s.Send(alice, team, "hello")
 		}
 		if err := s.Advance(24 * time.Hour); err != nil {
 			t.Fatal(err)
@@ -36,8 +36,8 @@ func TestADateLeadsToTheFirstMessageSince(t *testing.T) {
 	day(30)
 	do[*pb.SetAutoDeleteResponse](s, alice, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team})
 	do[*pb.JoinResponse](s, bob, "Groups.Join", &pb.JoinRequest{ConversationId: team})
-	first := s.send(alice, team, "bob deletes this and the next")
-	do[*pb.DeleteResponse](s, bob, "Messages.Delete", &pb.DeleteRequest{ConversationId: team, Seqs: []uint64{first, s.send(alice, team, "one")}})
+	first := s.Send(alice, team, "bob deletes this and the next")
+	do[*pb.DeleteResponse](s, bob, "Messages.Delete", &pb.DeleteRequest{ConversationId: team, Seqs: []uint64{first, s.Send(alice, team, "one")}})
 	day(20)
 
 	for _, who := range []entity.Caller{alice, bob} {

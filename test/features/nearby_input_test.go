@@ -11,7 +11,7 @@ import (
 	"kith/geo"
 )
 
-func TestPeopleFindEachOtherWhereTheGridIsOdd(t *testing.T) {
+func TestNearby_WorksAtGridIrregularities(t *testing.T) {
 	s := newServer(t)
 	for place, two := range map[string][2]geo.Point{
 		"north pole": {{Lat: 90}, {Lat: 89.9, Lng: 170}},
@@ -24,10 +24,10 @@ func TestPeopleFindEachOtherWhereTheGridIsOdd(t *testing.T) {
 		if !slices.Contains(geo.At(two[0], geo.Finest).Parent(geo.Coarsest).WithNeighbours()[1:], geo.At(two[1], geo.Finest).Parent(geo.Coarsest)) {
 			t.Errorf("%s: they are not in neighbouring districts", place)
 		}
-		s.shows(names[0], cellAt(two[0]), 0)
-		s.shows(names[1], cellAt(two[1]), 0)
+		s.showNearby(names[0], cellAt(two[0]), 0)
+		s.showNearby(names[1], cellAt(two[1]), 0)
 		for i, name := range names {
-			if got := s.finds(name, "").People; len(got) != 1 || got[0].UserId != names[1-i] || float64(got[0].WithinKm)*1000 < geo.DistanceMetres(two[0], two[1]) {
+			if got := s.findNearby(name, "").People; len(got) != 1 || got[0].UserId != names[1-i] || float64(got[0].WithinKm)*1000 < geo.DistanceMetres(two[0], two[1]) {
 				t.Errorf("%s: %s finds %v", place, name, got)
 			}
 		}
@@ -35,17 +35,17 @@ func TestPeopleFindEachOtherWhereTheGridIsOdd(t *testing.T) {
 }
 
 // Such a phone neither puts off its tick nor brings it forward, and leaves no rows behind.
-func TestAMoveEachSecondShowsOnlyAtTicks(t *testing.T) {
+func TestNearby_FrequentMovesShowOnlyAtTicks(t *testing.T) {
 	s, me, here := newServer(t), caller(1, ann), geo.At(louvre, geo.Finest)
 	rows := func() (n int) {
 		_ = s.Rows().Scan(nil, nil, false, func(_, _ []byte) bool { n++; return true }) // A model does not fail.
 		return n
 	}
-	s.shows(ann, here.String(), 0)
+	s.showNearby(ann, here.String(), 0)
 	before, shown, changes := rows(), here, 0
 	for i, end := 0, s.Now().Add(45*time.Minute); s.Now().Before(end); i++ { // Each call takes a second.
 		do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: shown.WithNeighbours()[1+i%6].String()})
-		s.passes(0)
+		s.Wait(0)
 		s.WithView(me, func(v *entity.View) {
 			if row, _ := entity.OneRow[pb.Shown]().Get(v); row.Area != shown.String() {
 				shown, _ = geo.Parse(row.Area)

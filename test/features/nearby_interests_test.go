@@ -10,28 +10,28 @@ import (
 	"kith/geo"
 )
 
-func (s *server) likes(user string, tags ...string) []string {
-	s.t.Helper()
+func (s *server) setInterests(user string, tags ...string) []string {
+	s.T.Helper()
 	do[*pb.GiveConsentResponse](s, caller(1, user), "Consents.Give", &pb.GiveConsentRequest{Purpose: "interests", Version: 1})
 	do[*pb.SetInterestsResponse](s, caller(1, user), "Interests.Set", &pb.SetInterestsRequest{Tags: tags})
 	return do[*pb.GetInterestsResponse](s, caller(1, user), "Interests.Get", &pb.GetInterestsRequest{}).Tags
 }
 
-func (s *server) findsAll(user string) (all []*pb.NearbyPerson) {
-	for page := s.finds(user, ""); ; page = s.finds(user, page.Cursor) {
+func (s *server) findAllNearby(user string) (all []*pb.NearbyPerson) {
+	for page := s.findNearby(user, ""); ; page = s.findNearby(user, page.Cursor) {
 		if all = append(all, page.People...); page.Cursor == "" {
 			return all
 		}
 	}
 }
 
-func TestInterestsChangeTheOrderOfAllPagesAndNotWhoIsInThem(t *testing.T) {
+func TestNearby_InterestsChangeOnlyOrder(t *testing.T) {
 	s, tags, has := newServer(t), []string{"chess", "go", "tea"}, map[string]int{}
-	s.shows(ann, cellAt(louvre), 0)
+	s.showNearby(ann, cellAt(louvre), 0)
 	for i := range 230 {
 		fan := fmt.Sprint("fan", i)
-		s.shows(fan, cellAt(geo.Point{Lat: louvre.Lat + float64(i%7)*.01, Lng: louvre.Lng}), 0)
-		has[fan] = len(s.likes(fan, append([]string{"secret"}, tags[:i%4]...)...)) - 1
+		s.showNearby(fan, cellAt(geo.Point{Lat: louvre.Lat + float64(i%7)*.01, Lng: louvre.Lng}), 0)
+		has[fan] = len(s.setInterests(fan, append([]string{"secret"}, tags[:i%4]...)...)) - 1
 	}
 	ids := func(people []*pb.NearbyPerson) (ids []string) {
 		for _, p := range people {
@@ -39,9 +39,9 @@ func TestInterestsChangeTheOrderOfAllPagesAndNotWhoIsInThem(t *testing.T) {
 		}
 		return slices.Sorted(slices.Values(ids))
 	}
-	before := s.findsAll(ann)
-	s.likes(ann, tags...)
-	after := s.findsAll(ann)
+	before := s.findAllNearby(ann)
+	s.setInterests(ann, tags...)
+	after := s.findAllNearby(ann)
 	if len(after) != 200 || !slices.Equal(ids(after), ids(before)) {
 		t.Errorf("with interests she finds %v, and without %v", ids(after), ids(before))
 	}
@@ -56,12 +56,12 @@ func TestInterestsChangeTheOrderOfAllPagesAndNotWhoIsInThem(t *testing.T) {
 		t.Errorf("the pages are not in one order: %v", after)
 	}
 	do[*pb.PauseInterestsResponse](s, caller(1, ann), "Interests.Pause", &pb.PauseInterestsRequest{Paused: true})
-	if fmt.Sprint(s.findsAll(ann)) != fmt.Sprint(before) {
+	if fmt.Sprint(s.findAllNearby(ann)) != fmt.Sprint(before) {
 		t.Error("with matching off her list is not that of somebody without interests")
 	}
 }
 
-func TestOnlyWhoGuessesAnInterestAndMaySeeSomebodyNoticesIt(t *testing.T) {
+func TestNearby_InterestNeedsGuessAndVisibility(t *testing.T) {
 	me := caller(1, ann)
 	for name, c := range map[string]struct {
 		guess   string
@@ -70,23 +70,23 @@ func TestOnlyWhoGuessesAnInterestAndMaySeeSomebodyNoticesIt(t *testing.T) {
 	}{
 		"guessed":     {"tea", func(*server) {}, true},
 		"not guessed": {"te", func(*server) {}, false},
-		"hidden":      {"tea", func(s *server) { s.try(me, "Nearby.Hide", &pb.HideNearbyRequest{}) }, false},
-		"blocked":     {"tea", func(s *server) { s.try(me, "Privacy.Block", &pb.BlockRequest{UserId: "spy"}) }, false},
-		"off":         {"tea", func(s *server) { s.try(me, "Interests.Pause", &pb.PauseInterestsRequest{Paused: true}) }, false},
-		"withdrawn":   {"tea", func(s *server) { s.try(me, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "interests"}) }, false},
+		"hidden":      {"tea", func(s *server) { s.Try(me, "Nearby.Hide", &pb.HideNearbyRequest{}) }, false},
+		"blocked":     {"tea", func(s *server) { s.Try(me, "Privacy.Block", &pb.BlockRequest{UserId: "spy"}) }, false},
+		"off":         {"tea", func(s *server) { s.Try(me, "Interests.Pause", &pb.PauseInterestsRequest{Paused: true}) }, false},
+		"withdrawn":   {"tea", func(s *server) { s.Try(me, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "interests"}) }, false},
 		"spy is off": {"tea", func(s *server) {
-			s.try(caller(1, "spy"), "Interests.Pause", &pb.PauseInterestsRequest{Paused: true})
+			s.Try(caller(1, "spy"), "Interests.Pause", &pb.PauseInterestsRequest{Paused: true})
 		}, false},
 	} {
 		sees := func(hers ...string) string {
 			s := newServer(t)
 			for _, who := range []string{ann, "bob", "cat", "spy"} {
-				s.shows(who, cellAt(louvre), 0)
+				s.showNearby(who, cellAt(louvre), 0)
 			}
-			s.likes("spy", "chess", c.guess)
-			s.likes(ann, hers...)
+			s.setInterests("spy", "chess", c.guess)
+			s.setInterests(ann, hers...)
 			c.then(s)
-			return fmt.Sprint(s.findsAll("spy"))
+			return fmt.Sprint(s.findAllNearby("spy"))
 		}
 		if got := sees("tea", "yoga") != sees(); got != c.notices {
 			t.Errorf("%s: her interests are noticed: %v", name, got)
@@ -94,48 +94,48 @@ func TestOnlyWhoGuessesAnInterestAndMaySeeSomebodyNoticesIt(t *testing.T) {
 	}
 }
 
-func TestAnInterestThatIsGoneIsInNoRow(t *testing.T) {
+func TestNearby_DeletedInterestIsInNoRow(t *testing.T) {
 	const canary = "tulips at noon"
 	me := caller(1, ann)
 	for name, ends := range map[string]func(*server){
-		"replaced":  func(s *server) { s.likes(ann, "tea") },
-		"withdrawn": func(s *server) { s.try(me, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "interests"}) },
+		"replaced":  func(s *server) { s.setInterests(ann, "tea") },
+		"withdrawn": func(s *server) { s.Try(me, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "interests"}) },
 		"erased": func(s *server) {
 			s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
-			s.deleteAccount(me)
+			s.DeleteAccount(me)
 		},
 	} {
 		s := newServer(t)
-		s.likes(ann, canary)
-		there := s.anyRowHas([]byte(canary))
-		if ends(s); !there || s.anyRowHas([]byte(canary)) {
-			t.Errorf("%s: a row had the tag before: %v, and has it now: %v", name, there, s.anyRowHas([]byte(canary)))
+		s.setInterests(ann, canary)
+		there := s.AnyRowHas([]byte(canary))
+		if ends(s); !there || s.AnyRowHas([]byte(canary)) {
+			t.Errorf("%s: a row had the tag before: %v, and has it now: %v", name, there, s.AnyRowHas([]byte(canary)))
 		}
 	}
 }
 
 // A reply that is kept for retries could have the tags, and they could be guessed from the hash of the request.
-func TestNoRowDependsOnInterestsThatAreGone(t *testing.T) {
+func TestNearby_NoRowDependsOnDeletedInterests(t *testing.T) {
 	rowsAfter := func(tag string) (rows []string) {
 		s := newServer(t)
-		s.likes(ann, tag)
-		s.likes(ann)
+		s.setInterests(ann, tag)
+		s.setInterests(ann)
 		_ = s.Rows().Scan(nil, nil, false, func(key, val []byte) bool { // A model does not fail.
 			rows = append(rows, fmt.Sprintf("%x %x", key, val))
 			return true
 		})
 		return rows
 	}
-	if found := difference(rowsAfter("tea"), rowsAfter("gin")); found != "" {
+	if found := firstDifference(rowsAfter("tea"), rowsAfter("gin")); found != "" {
 		t.Errorf("a row differs: %s", found)
 	}
 }
 
 // Otherwise a client that saves the same tags again would use up the day's guesses.
-func TestATagThatIsSentBackStaysTheSame(t *testing.T) {
+func TestNearby_TagNormalisationIsIdempotent(t *testing.T) {
 	s := newServer(t)
-	once := s.likes(ann, "# #a", "İstanbul", "ΟΔΟΣ", "™", "a\u00a0\u3000b", "J\u030c", "¨x", "#\u0301", "＃爬山")
-	if twice := s.likes(ann, once...); !slices.Equal(twice, once) {
+	once := s.setInterests(ann, "# #a", "İstanbul", "ΟΔΟΣ", "™", "a\u00a0\u3000b", "J\u030c", "¨x", "#\u0301", "＃爬山")
+	if twice := s.setInterests(ann, once...); !slices.Equal(twice, once) {
 		t.Errorf("%+q became %+q", once, twice)
 	}
 }

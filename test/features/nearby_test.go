@@ -25,14 +25,14 @@ var louvre = geo.Point{Lat: 48.861, Lng: 2.336}
 
 func cellAt(p geo.Point) string { return geo.At(p, geo.Finest).String() }
 
-func (s *server) shows(user, cell string, minutes uint32) {
-	s.t.Helper()
+func (s *server) showNearby(user, cell string, minutes uint32) {
+	s.T.Helper()
 	do[*pb.GiveConsentResponse](s, caller(1, user), "Consents.Give", &pb.GiveConsentRequest{Purpose: "nearby", Version: 1})
 	do[*pb.ShowNearbyResponse](s, caller(1, user), "Nearby.Show", &pb.ShowNearbyRequest{Cell: cell, Minutes: minutes})
 }
 
-func (s *server) finds(user, cursor string) *pb.FindNearbyResponse {
-	s.t.Helper()
+func (s *server) findNearby(user, cursor string) *pb.FindNearbyResponse {
+	s.T.Helper()
 	return do[*pb.FindNearbyResponse](s, caller(1, user), "Nearby.Find", &pb.FindNearbyRequest{Cursor: cursor})
 }
 
@@ -56,29 +56,29 @@ func spyOn(t *testing.T, id mutant.ID, around geo.Point, minutes int, target fun
 	for i := -reach; i <= reach; i++ {
 		for j := -reach; j <= reach; j++ {
 			spies = append(spies, fmt.Sprint("spy", len(spies)))
-			s.shows(spies[len(spies)-1], cellAt(geo.Point{Lat: around.Lat + float64(i)*.012, Lng: around.Lng + float64(j)*.025}), 600)
+			s.showNearby(spies[len(spies)-1], cellAt(geo.Point{Lat: around.Lat + float64(i)*.012, Lng: around.Lng + float64(j)*.025}), 600)
 		}
 	}
 	for i, spy := range spies { // Some ask without interests.
-		s.likes(spy, []string{"chess", "go"}[:i%3]...)
+		s.setInterests(spy, []string{"chess", "go"}[:i%3]...)
 	}
-	s.likes("target", "chess", "tea")
-	s.shows("target", cellAt(target(0)), 600)
+	s.setInterests("target", "chess", "tea")
+	s.showNearby("target", cellAt(target(0)), 600)
 	for minute := range minutes {
 		next := s.Now().Add(time.Minute)
 		do[*pb.MoveNearbyResponse](s, caller(1, "target"), "Nearby.Move", &pb.MoveNearbyRequest{Cell: cellAt(target(minute))})
 		for _, spy := range spies {
-			b, _ := s.finds(spy, "").MarshalVT()
+			b, _ := s.findNearby(spy, "").MarshalVT()
 			if answers = append(answers, string(b)); !bytes.Contains(b, []byte("target")) {
 				t.Fatalf("%s does not see the target, so the attack proves nothing", spy)
 			}
 		}
-		s.passes(next.Sub(s.Now()))
+		s.Wait(next.Sub(s.Now()))
 	}
 	return answers
 }
 
-func TestNobodyIsFoundMoreExactlyThanTheirArea(t *testing.T) {
+func TestNearby_AttackFindsNoPositionWithinArea(t *testing.T) {
 	south := geo.Point{Lat: 69.633, Lng: 18.91} // Far north, in an area that has lost some of its parts to a town.
 	area := geo.World().PublicArea(geo.At(south, geo.Finest))
 	var inside []geo.Point
@@ -108,7 +108,7 @@ func TestNobodyIsFoundMoreExactlyThanTheirArea(t *testing.T) {
 	})
 }
 
-func TestNobodyLearnsTheMinuteInWhichABorderWasCrossed(t *testing.T) {
+func TestNearby_AttackFindsNoMinuteOfCrossing(t *testing.T) {
 	const minutes, ticks = 31, 3 // So many of them end the minutes that are tried, or lie between.
 	beyond, step := geo.Point{Lat: 48.861, Lng: 2.352}, 6
 	if *longAttack {
@@ -133,18 +133,18 @@ func TestNobodyLearnsTheMinuteInWhichABorderWasCrossed(t *testing.T) {
 }
 
 // A timer can be late. If the next move then took the place of the one that is due, others would see that minute.
-func TestAMoveThatIsDueStaysWhenTheNextOneComes(t *testing.T) {
+func TestNearby_DueMoveSurvivesNextMove(t *testing.T) {
 	s, me := newServer(t), caller(1, ann)
-	s.shows(ann, cellAt(louvre), 0)
+	s.showNearby(ann, cellAt(louvre), 0)
 	first := do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: cellAt(geo.Point{Lat: 48.861, Lng: 2.352})})
-	s.passes(time.UnixMilli(first.From).Sub(s.Now()) - time.Millisecond) // The next call is after the tick, and before the timer.
+	s.Wait(time.UnixMilli(first.From).Sub(s.Now()) - time.Millisecond) // The next call is after the tick, and before the timer.
 	do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: cellAt(geo.Point{Lat: 48.87, Lng: 2.3})})
 	if got := do[*pb.NearbyStateResponse](s, me, "Nearby.State", &pb.NearbyStateRequest{}); got.Area != first.Area {
 		t.Errorf("she is shown in %s, want %s", got.Area, first.Area)
 	}
 }
 
-func TestFindAgreesWithAScanOfAllUsers(t *testing.T) {
+func TestNearby_FindMatchesFullScan(t *testing.T) {
 	const people = 20
 	r, s, compared := rand.New(rand.NewPCG(1, 9)), newServer(t), 0
 	anybody := func() string { return fmt.Sprint("u", r.IntN(people)) }
@@ -162,16 +162,16 @@ func TestFindAgreesWithAScanOfAllUsers(t *testing.T) {
 		return where
 	}
 	for range 100 {
-		s.shows(anybody(), cell(), 1+r.Uint32N(600))
-		s.shows(anybody(), cell(), 1+r.Uint32N(600))
-		s.try(caller(1, anybody()), "Nearby.Hide", &pb.HideNearbyRequest{})
+		s.showNearby(anybody(), cell(), 1+r.Uint32N(600))
+		s.showNearby(anybody(), cell(), 1+r.Uint32N(600))
+		s.Try(caller(1, anybody()), "Nearby.Hide", &pb.HideNearbyRequest{})
 		for range 8 {
-			s.try(caller(1, anybody()), "Nearby.Move", &pb.MoveNearbyRequest{Cell: cell()})
+			s.Try(caller(1, anybody()), "Nearby.Move", &pb.MoveNearbyRequest{Cell: cell()})
 		}
-		s.passes(time.Duration(r.IntN(1500)) * time.Second)
+		s.Wait(time.Duration(r.IntN(1500)) * time.Second)
 		where, me, got, want := scan(), anybody(), map[string]uint32{}, map[string]uint32{}
-		s.passes(0)
-		reply, _ := s.try(caller(1, me), "Nearby.Find", &pb.FindNearbyRequest{})
+		s.Wait(0)
+		reply, _ := s.Try(caller(1, me), "Nearby.Find", &pb.FindNearbyRequest{})
 		if where[me] == 0 || !maps.Equal(where, scan()) { // Each call takes a second, and somebody's tick was among them.
 			continue
 		}
@@ -192,15 +192,15 @@ func TestFindAgreesWithAScanOfAllUsers(t *testing.T) {
 	}
 }
 
-func TestPagesOfACrowdHaveEverybodyOnceAndCountNobodyWhoHides(t *testing.T) {
+func TestNearby_PagesListVisibleUsersOnce(t *testing.T) {
 	s, next := newServer(t), cellAt(geo.Point{Lat: 48.861, Lng: 2.352})
-	s.shows(ann, cellAt(louvre), 0)
-	s.shows("bob", cellAt(louvre), 0)
+	s.showNearby(ann, cellAt(louvre), 0)
+	s.showNearby("bob", cellAt(louvre), 0)
 	for i := range 230 {
-		s.shows(fmt.Sprint("fan", i), next, 0)
+		s.showNearby(fmt.Sprint("fan", i), next, 0)
 	}
 	pages := func(who string) (all []string) {
-		for page := s.finds(who, ""); ; page = s.finds(who, page.Cursor) {
+		for page := s.findNearby(who, ""); ; page = s.findNearby(who, page.Cursor) {
 			for _, p := range page.People {
 				all = append(all, p.UserId)
 			}
@@ -218,26 +218,26 @@ func TestPagesOfACrowdHaveEverybodyOnceAndCountNobodyWhoHides(t *testing.T) {
 	}
 	for i := range 70 {
 		shy := fmt.Sprint("shy", i)
-		s.shows(shy, []string{next, cellAt(louvre)}[i%2], 0)
+		s.showNearby(shy, []string{next, cellAt(louvre)}[i%2], 0)
 		do[*pb.SetPrivacyResponse](s, caller(1, shy), "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_NEARBY, Audience: pb.Audience_FRIENDS})
 	}
 	if !slices.Equal(pages(ann), before) {
 		t.Error("people whom she may not see change her list")
 	}
-	first := s.finds(ann, "")
+	first := s.findNearby(ann, "")
 	do[*pb.BlockResponse](s, caller(1, before[60]), "Privacy.Block", &pb.BlockRequest{UserId: ann})
-	if second := s.finds(ann, first.Cursor); strings.Contains(fmt.Sprint(second), `"`+before[60]+`"`) {
+	if second := s.findNearby(ann, first.Cursor); strings.Contains(fmt.Sprint(second), `"`+before[60]+`"`) {
 		t.Error("the second page has somebody who has blocked her since the first")
 	}
 }
 
 // What is in no row leaves the files with the next purge: see TestNoFileSaysWhereSomebodyWasWhoHasHidden.
-func TestNoRowSaysWhereSomebodyWas(t *testing.T) {
+func TestNearby_NoRowKeepsPastLocation(t *testing.T) {
 	cells := []geo.Area{geo.At(louvre, geo.Finest), geo.At(geo.Point{Lat: 41.378, Lng: 2.192}, geo.Finest)}
 	for name, ends := range map[string]func(*server){
-		"hidden":       func(s *server) { s.try(caller(1, ann), "Nearby.Hide", &pb.HideNearbyRequest{}) },
-		"time is over": func(s *server) { s.passes(3 * time.Hour) },
-		"erased":       func(s *server) { s.try(caller(1, ann), "Accounts.Delete", &pb.DeleteAccountRequest{UserId: ann}) },
+		"hidden":       func(s *server) { s.Try(caller(1, ann), "Nearby.Hide", &pb.HideNearbyRequest{}) },
+		"time is over": func(s *server) { s.Wait(3 * time.Hour) },
+		"erased":       func(s *server) { s.Try(caller(1, ann), "Accounts.Delete", &pb.DeleteAccountRequest{UserId: ann}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newServer(t)
@@ -249,9 +249,9 @@ func TestNoRowSaysWhereSomebodyWas(t *testing.T) {
 				})
 				return found
 			}
-			s.shows(ann, cells[0].String(), 0)
+			s.showNearby(ann, cells[0].String(), 0)
 			do[*pb.MoveNearbyResponse](s, caller(1, ann), "Nearby.Move", &pb.MoveNearbyRequest{Cell: cells[1].String()})
-			if s.passes(15 * time.Minute); knows(cells[0]) || !knows(cells[1]) {
+			if s.Wait(15 * time.Minute); knows(cells[0]) || !knows(cells[1]) {
 				t.Errorf("after her move the rows know the first area: %v, and the second: %v", knows(cells[0]), knows(cells[1]))
 			}
 			if ends(s); knows(cells[1]) {

@@ -14,139 +14,142 @@ import (
 
 const mentioned, moved = "Paddlers|You were mentioned", "Paddlers|An event has a new time or place"
 
-func (p *pocket) mute(id uint64) {
+func (p *pushFixture) mute(id uint64) {
 	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", id, p.Now().AddDate(1, 0, 0).UnixMilli())
 }
 
-// discussion returns a muted tribe with a post of bob, and its thread.
-func (p *pocket) discussion() (tribe, post, thread uint64) {
-	tribe = p.tribe()
+// createMutedThread returns a muted tribe with a post of bob, and its thread.
+func (p *pushFixture) createMutedThread() (tribe, post, thread uint64) {
+	tribe = p.createJoinedTribe()
 	p.mute(tribe)
 	post = p.say("bob", tribe, "mine")
 	return tribe, post, p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, post).(*pb.OpenThreadResponse).ConversationId
 }
 
-// outing returns a muted tribe, and a gathering in a month for which bob has a seat.
-func (p *pocket) outing() (tribe, seq uint64) {
-	tribe = p.tribe()
+// createMutedMeetup returns a muted tribe, and a gathering in a month for which bob has a seat.
+func (p *pushFixture) createMutedMeetup() (tribe, seq uint64) {
+	tribe = p.createJoinedTribe()
 	p.mute(tribe)
 	seq = p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00"`, tribe).(*pb.CreateGatheringResponse).Seq
 	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 	return tribe, seq
 }
 
-// move moves an outing to another day of its month.
-func (p *pocket) move(tribe, seq uint64, day int) {
+// reschedule moves an outing to another day of its month.
+func (p *pushFixture) reschedule(tribe, seq uint64, day int) {
 	p.run("ann", "Gatherings.Move", `conversation_id: %d seq: %d date: 1 starts: "2026-02-%dT10:00" ends: "2026-02-%[3]dT11:00"`, tribe, seq, day)
-	p.after(time.Second)
+	p.WaitAndSettle(time.Second)
 }
 
-func (p *pocket) wantNotices(when, who, want string) {
-	p.t.Helper()
+func (p *pushFixture) wantNotices(when, who, want string) {
+	p.T.Helper()
 	var got []pb.PostNotice_Why
 	for _, n := range p.run(who, "Notices.List", "").(*pb.ActivityResponse).Notices {
 		got = append(got, n.Why)
 	}
 	if fmt.Sprint(got) != want {
-		p.t.Errorf("%s: %s has the notices %v, want %s", when, who, got, want)
+		p.T.Errorf("%s: %s has the notices %v, want %s", when, who, got, want)
 	}
 }
 
-func TestAMentionRingsAlsoBehindAnUnreadComment(t *testing.T) {
-	p := newPocket(t)
-	_, _, thread := p.discussion()
+func TestNotices_MentionPushesDespiteUnreadComment(t *testing.T) {
+	p := newPushFixture(t)
+	_, _, thread := p.createMutedThread()
 	p.say("ann", thread, "nice")
 	p.want("a comment in a muted tribe")
 	p.say("ann", thread, "@bob urgent")
 	p.want("a mention", mentioned)
 	p.say("ann", thread, "@bob again")
 	p.want("another one, before he has looked")
-	p.after(time.Hour)
+	p.WaitAndSettle(time.Hour)
 	p.want("after the pace", mentioned)
 }
 
-func TestANoticeGoesWithItsLastCause(t *testing.T) {
-	p := newPocket(t)
-	tribe, _, thread := p.discussion()
+func TestNotices_DeletedWithLastCause(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, _, thread := p.createMutedThread()
 	first, second := p.say("ann", thread, "@bob one"), p.say("ann", thread, "@bob two")
 	p.want("two mentions", mentioned)
 	p.revoke(thread, first)
 	p.want("one is left")
 	p.wantNotices("one is left", "bob", "[MENTIONED]")
 	p.revoke(thread, second)
-	p.want("none is left", takenBack)
+	p.want("none is left", retracted)
 	p.wantNotices("none is left", "bob", "[]")
 
 	post := p.say("ann", tribe, "@bob look")
 	p.want("a post", mentioned)
 	p.revoke(tribe, post)
-	p.want("the post is deleted", takenBack)
+	p.want("the post is deleted", retracted)
 	p.wantNotices("the post is deleted", "bob", "[]")
 }
 
-func TestAMentionIsWithdrawnFromWhoCanNoLongerReadItsPost(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestNotices_MentionIsWithdrawnWhenAccessEnds(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	post := p.say("ann", tribe, "@bob look")
 	p.want("a mention", mentioned)
 	p.run("ann", "Posts.Change", "conversation_id: %d seq: %d comments_closed: true", tribe, post)
 	p.wantNotices("he still reads it", "bob", "[MENTIONED]")
 	p.run("ann", "Posts.Change", "conversation_id: %d seq: %d readers {kind: ONLY_ME}", tribe, post)
-	p.want("it is not for him", takenBack)
+	p.want("it is not for him", retracted)
 	p.wantNotices("it is not for him", "bob", "[]")
 }
 
-func TestTheNoticesOfCommentsGoWithTheirPost(t *testing.T) {
-	p := newPocket(t)
-	tribe, post, thread := p.discussion()
+func TestNotices_CommentNoticesAreDeletedWithPost(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, post, thread := p.createMutedThread()
 	p.say("ann", thread, "@bob one")
 	p.want("a mention", mentioned)
 	p.run("bob", "Messages.Revoke", "conversation_id: %d seq: %d", tribe, post)
-	p.want("the post is deleted", takenBack)
+	p.want("the post is deleted", retracted)
 	p.wantNotices("the post is deleted", "bob", "[]")
 }
 
-func TestNoMemberRingsAPhoneAtWill(t *testing.T) {
-	for name, pester := range map[string]func(p *pocket, tribe, first uint64, i int){
-		"posts with a mention": func(p *pocket, tribe, _ uint64, _ int) { p.say("ann", tribe, "@bob!") },
-		"the same, deleted again": func(p *pocket, tribe, _ uint64, _ int) {
+func TestNotices_MemberCannotSpamPushes(t *testing.T) {
+	for name, pester := range map[string]func(p *pushFixture, tribe, first uint64, i int){
+		"posts with a mention": func(p *pushFixture, tribe, _ uint64, _ int) { p.say("ann", tribe, "@bob!") },
+		"the same, deleted again": func(p *pushFixture, tribe, _ uint64, _ int) {
 			defer p.revoke(tribe, p.say("ann", tribe, "@bob!"))
-			p.rings()
+			p.deliverAll()
 		},
-		"posts that are deleted": func(p *pocket, tribe, _ uint64, _ int) { defer p.revoke(tribe, p.say("ann", tribe, "hey")); p.rings() },
-		"edits of a post he shows": func(p *pocket, tribe, first uint64, i int) {
+		"posts that are deleted": func(p *pushFixture, tribe, _ uint64, _ int) {
+			defer p.revoke(tribe, p.say("ann", tribe, "hey"))
+			p.deliverAll()
+		},
+		"edits of a post he shows": func(p *pushFixture, tribe, first uint64, i int) {
 			p.run("ann", "Messages.Edit", `conversation_id: %d seq: %d content {text {text: "%d"}}`, tribe, first, i)
 		},
 	} {
-		p := newPocket(t)
-		tribe := p.tribe()
+		p := newPushFixture(t)
+		tribe := p.createJoinedTribe()
 		first := p.say("ann", tribe, "first")
 		for i := range 50 {
-			p.rings()
-			p.after(time.Second)
+			p.deliverAll()
+			p.WaitAndSettle(time.Second)
 			pester(p, tribe, first, i)
 		}
-		if p.rings(); p.rung > 4 {
+		if p.deliverAll(); p.rung > 4 {
 			t.Errorf("%s: it has rung %d times in a minute, want at most 4", name, p.rung)
 		}
 	}
 }
 
-func TestAGatheringThatMovesAgainRingsAtItsPace(t *testing.T) {
-	p := newPocket(t)
-	tribe, seq := p.outing()
-	p.move(tribe, seq, 10)
+func TestNotices_ReschedulingIsThrottled(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, seq := p.createMutedMeetup()
+	p.reschedule(tribe, seq, 10)
 	p.want("moved", moved)
-	p.move(tribe, seq, 11)
-	p.move(tribe, seq, 12)
+	p.reschedule(tribe, seq, 11)
+	p.reschedule(tribe, seq, 12)
 	p.want("moved again at once")
-	p.after(15 * time.Minute)
+	p.WaitAndSettle(15 * time.Minute)
 	p.want("after the pace", moved)
-	p.after(3 * 24 * time.Hour)
-	p.move(tribe, seq, 13)
+	p.WaitAndSettle(3 * 24 * time.Hour)
+	p.reschedule(tribe, seq, 13)
 	p.want("days later, and he has never looked", moved)
 	p.run("ann", "Gatherings.Cancel", "conversation_id: %d seq: %d", tribe, seq)
-	p.after(time.Second)
+	p.WaitAndSettle(time.Second)
 	p.want("called off", "Paddlers|An event was called off")
 	thread := p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, seq).(*pb.OpenThreadResponse).ConversationId
 	p.say("ann", thread, "@bob what a pity")
@@ -156,31 +159,31 @@ func TestAGatheringThatMovesAgainRingsAtItsPace(t *testing.T) {
 	}
 }
 
-func TestMembersHearThatTheirTribeEnds(t *testing.T) {
-	p := newPocket(t)
-	tribe, seq := p.outing()
+func TestNotices_MembersLearnOfDissolution(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, seq := p.createMutedMeetup()
 	isOff := func() bool {
 		return p.run("bob", "Gatherings.Get", "conversation_id: %d seq: %d", tribe, seq).(*pb.GetGatheringResponse).Gathering.Cancelled
 	}
 	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
-	p.after(time.Second)
+	p.WaitAndSettle(time.Second)
 	if p.want("dissolved", "Paddlers|A tribe of yours was dissolved"); !isOff() {
 		t.Error("a gathering after the end of its tribe is still on")
 	}
 	p.run("ann", "Tribes.Restore", "conversation_id: %d", tribe)
-	p.after(time.Second)
-	if p.want("restored", takenBack); isOff() {
+	p.WaitAndSettle(time.Second)
+	if p.want("restored", retracted); isOff() {
 		t.Error("the gathering stays off")
 	}
 	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
-	p.after(2 * time.Hour)
+	p.WaitAndSettle(2 * time.Hour)
 	p.want("dissolved again", "Paddlers|A tribe of yours was dissolved")
-	p.after(7*24*time.Hour - time.Hour)
+	p.WaitAndSettle(7*24*time.Hour - time.Hour)
 	p.want("at its end", "|An event was called off")
 }
 
-func TestModeratorsHearOfWhatWaitsForThem(t *testing.T) {
-	p := newPocket(t)
+func TestNotices_ModeratorsLearnOfPendingWork(t *testing.T) {
+	p := newPushFixture(t)
 	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 	for _, who := range []string{"ann", "cat"} {
 		p.run(who, "Groups.AskToJoin", "conversation_id: %d", tribe)
@@ -189,15 +192,15 @@ func TestModeratorsHearOfWhatWaitsForThem(t *testing.T) {
 	for _, who := range []string{"ann", "cat"} {
 		p.run("bob", "Groups.Decide", "conversation_id: %d user_id: %q approve: true", tribe, who)
 	}
-	p.want("both are decided", takenBack)
+	p.want("both are decided", retracted)
 	p.run("cat", "Reports.Send", `conversation_id: %d user_id: "bob" reason: SPAM`, tribe)
 	p.want("a report about himself")
 	p.run("cat", "Reports.Send", `conversation_id: %d user_id: "ann" reason: SPAM`, tribe)
 	p.want("a report", "Paddlers|A report waits for you")
 }
 
-func TestNoTextStaysOnAPhoneThatWouldNotHearOfItsDeletion(t *testing.T) {
-	p := newPocket(t, "large_above", 3, "small_below", 2)
+func TestNotices_PushHasNoTextThatCannotBeRetracted(t *testing.T) {
+	p := newPushFixture(t, "large_above", 3, "small_below", 2)
 	p.say("ann", p.group, "secret")
 	p.want("while it is small", "Garden|Ann Lee: secret")
 	p.run("eve", "Groups.Join", "conversation_id: %d", p.group)
@@ -209,20 +212,20 @@ func TestNoTextStaysOnAPhoneThatWouldNotHearOfItsDeletion(t *testing.T) {
 	p.want("not any more", blanked)
 }
 
-func TestAReplyInAGroupPassesAMute(t *testing.T) {
+func TestNotices_GroupReplyBypassesMute(t *testing.T) {
 	for _, largeAbove := range []int{100, 2} {
-		p := newPocket(t, "large_above", largeAbove, "small_below", 2)
+		p := newPushFixture(t, "large_above", largeAbove, "small_below", 2)
 		p.mute(p.group)
 		asked := p.say("bob", p.group, "who has a spade?")
 		reply := p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "me"}} reply {seq: %d}`, p.group, asked).(*pb.SendResponse).Seq
 		p.want("a reply", "Garden|Ann Lee: me")
 		p.revoke(p.group, reply)
-		p.want("it is revoked", takenBack)
+		p.want("it is revoked", retracted)
 	}
 }
 
-func TestNobodyGetsPastABlockThroughAnAssistant(t *testing.T) {
-	p := newPocket(t)
+func TestNotices_AssistantDoesNotBypassBlock(t *testing.T) {
+	p := newPushFixture(t)
 	rules := p.rules
 	rules.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
 	p.Policy(rules)
@@ -230,9 +233,9 @@ func TestNobodyGetsPastABlockThroughAnAssistant(t *testing.T) {
 	p.run("bob", "Privacy.Block", `user_id: "cat"`)
 	for who, pushed := range map[string]int{"cat": 0, "ann": 1} {
 		question := p.run(who, "Messages.Send", `conversation_id: %d content {text {text: "@" entities {type: "mention" length: 1 value: %q}}}`, p.group, assistant)
-		p.send(p.owe())
-		p.answer(p.group, question.(*pb.SendResponse).Seq, "Is it you, "+who+"?", pb.Generated_COMPLETE)
-		if got := p.send(p.owe()); len(got) != pushed {
+		p.deliver(p.dueDevices())
+		p.writeAnswer(p.group, question.(*pb.SendResponse).Seq, "Is it you, "+who+"?", pb.Generated_COMPLETE)
+		if got := p.deliver(p.dueDevices()); len(got) != pushed {
 			t.Errorf("the answer to %s has pushed %q, want %d", who, got, pushed)
 		}
 	}
@@ -241,71 +244,71 @@ func TestNobodyGetsPastABlockThroughAnAssistant(t *testing.T) {
 	}
 }
 
-func TestABlockWithdrawsOnlyWhatThatPersonHasCaused(t *testing.T) {
+func TestNotices_BlockWithdrawsOnlyBlockedUsersNotices(t *testing.T) {
 	for blocked, want := range map[string][]string{"ann": {mentioned}, "cat": nil} {
-		p := newPocket(t)
-		tribe, _, thread := p.discussion()
+		p := newPushFixture(t)
+		tribe, _, thread := p.createMutedThread()
 		p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 		p.say("ann", thread, "@bob one")
 		p.want("a mention", mentioned)
-		p.after(time.Minute)
+		p.WaitAndSettle(time.Minute)
 		p.say("cat", thread, "@bob two")
-		p.after(time.Minute)
+		p.WaitAndSettle(time.Minute)
 		p.run("bob", "Privacy.Block", "user_id: %q", blocked)
-		p.after(time.Hour)
+		p.WaitAndSettle(time.Hour)
 		p.want("he has blocked "+blocked, want...)
 		p.wantNotices("one of the two is left", "bob", "[MENTIONED]")
 		p.run("bob", "Privacy.Block", `user_id: "ann"`)
 		p.run("bob", "Privacy.Block", `user_id: "cat"`)
-		p.want("both are blocked", takenBack)
+		p.want("both are blocked", retracted)
 		p.wantNotices("both are blocked", "bob", "[]")
 	}
 }
 
-func TestAFloodDoesNotTakeTheMentionOfSomebodyElseWithIt(t *testing.T) {
-	p := newPocket(t)
-	tribe, _, thread := p.discussion()
+func TestNotices_FloodKeepsOthersMention(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, _, thread := p.createMutedThread()
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 	p.say("cat", thread, "@bob hello")
 	for range 12 {
-		p.after(time.Minute)
+		p.WaitAndSettle(time.Minute)
 		p.say("ann", thread, "@bob!")
 	}
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
 	p.wantNotices("after the block", "bob", "[MENTIONED]")
 }
 
-func TestAMoveThatWaitsForItsPaceDoesNotRingAfterABlock(t *testing.T) {
-	p := newPocket(t)
-	tribe, seq := p.outing()
+func TestNotices_BlockDropsThrottledRescheduling(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, seq := p.createMutedMeetup()
 	p.run("ann", "Groups.SetRole", `conversation_id: %d user_id: "bob" role: ADMIN`, tribe) // So he still reads its post.
-	p.move(tribe, seq, 10)
+	p.reschedule(tribe, seq, 10)
 	p.want("moved", moved)
-	p.move(tribe, seq, 11)
+	p.reschedule(tribe, seq, 11)
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
-	p.after(time.Hour)
-	p.want("an hour after the block", takenBack)
+	p.WaitAndSettle(time.Hour)
+	p.want("an hour after the block", retracted)
 }
 
-func TestAnInvitationDoesNotRingAfterABlockBecauseAnotherOneIsOpen(t *testing.T) {
-	p := newPocket(t)
+func TestNotices_BlockDropsInvitationDespiteAnother(t *testing.T) {
+	p := newPushFixture(t)
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
 	for _, who := range []string{"ann", "eve"} {
 		group := p.run(who, "Groups.Create", `request_id: "g" name: "Ours"`).(*pb.CreateGroupResponse).ConversationId
 		p.run(who, "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
-		p.rings()
-		p.after(time.Minute)
+		p.deliverAll()
+		p.WaitAndSettle(time.Minute)
 	}
 	p.run("bob", "Privacy.Block", `user_id: "eve"`)
-	p.after(time.Hour)
-	if p.rings(); p.rung != 1 {
+	p.WaitAndSettle(time.Hour)
+	if p.deliverAll(); p.rung != 1 {
 		t.Errorf("it has rung %d times, want once: for the invitation of ann", p.rung)
 	}
 }
 
-func TestSilentCommentsDoNotSwallowTheRingOfAMention(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestNotices_SilentCommentsKeepMentionPush(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.mute(tribe)
 	for _, text := range []string{"one", "two", "three", "@bob four"} {
 		post := p.say("bob", tribe, "mine")
@@ -314,43 +317,43 @@ func TestSilentCommentsDoNotSwallowTheRingOfAMention(t *testing.T) {
 	p.want("a mention after three comments in a muted tribe", mentioned)
 }
 
-func TestACommentBehindAnUnreadMentionRingsAsAComment(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestNotices_CommentAfterUnreadMentionPushesAsComment(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	thread := p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, p.say("bob", tribe, "mine")).(*pb.OpenThreadResponse).ConversationId
 	p.say("ann", thread, "@bob one")
 	p.want("a mention", mentioned)
-	p.after(2 * time.Hour)
+	p.WaitAndSettle(2 * time.Hour)
 	p.say("ann", thread, "plain")
 	p.want("a comment", "Paddlers|New comment on your post")
 }
 
-func TestWhatWaitsForAModeratorRingsOnceInANight(t *testing.T) {
-	p := newPocket(t)
+func TestNotices_ModerationQueuePushesOncePerNight(t *testing.T) {
+	p := newPushFixture(t)
 	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 	for hour := range 13 {
 		p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
 		p.run("eve", "Groups.WithdrawRequest", "conversation_id: %d", tribe)
-		if p.rings(); p.rung != 1+hour/12 {
+		if p.deliverAll(); p.rung != 1+hour/12 {
 			t.Fatalf("after %d hours it has rung %d times", hour, p.rung)
 		}
-		p.after(time.Hour + time.Second)
+		p.WaitAndSettle(time.Hour + time.Second)
 	}
 }
 
-func TestTheNoticeOfRequestsToJoinGoesWithTheLastOfThem(t *testing.T) {
-	for name, end := range map[string]func(p *pocket, tribe uint64, who string){
-		"approved": func(p *pocket, tribe uint64, who string) {
+func TestNotices_JoinNoticeIsDeletedWithLastRequest(t *testing.T) {
+	for name, end := range map[string]func(p *pushFixture, tribe uint64, who string){
+		"approved": func(p *pushFixture, tribe uint64, who string) {
 			p.run("bob", "Groups.Decide", "conversation_id: %d user_id: %q approve: true", tribe, who)
 		},
-		"declined": func(p *pocket, tribe uint64, who string) {
+		"declined": func(p *pushFixture, tribe uint64, who string) {
 			p.run("bob", "Groups.Decide", "conversation_id: %d user_id: %q", tribe, who)
 		},
-		"banned": func(p *pocket, tribe uint64, who string) {
+		"banned": func(p *pushFixture, tribe uint64, who string) {
 			p.run("bob", "Groups.Remove", "conversation_id: %d user_id: %q", tribe, who)
 		},
 	} {
-		p := newPocket(t)
+		p := newPushFixture(t)
 		tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 		p.run("ann", "Groups.AskToJoin", "conversation_id: %d", tribe)
 		p.run("cat", "Groups.AskToJoin", "conversation_id: %d", tribe)
@@ -362,51 +365,51 @@ func TestTheNoticeOfRequestsToJoinGoesWithTheLastOfThem(t *testing.T) {
 }
 
 // Its ring counts until they look, so there has to be something to look at.
-func TestARequestThatIsWithdrawnLeavesItsNotice(t *testing.T) {
-	p := newPocket(t)
+func TestNotices_WithdrawnRequestKeepsNotice(t *testing.T) {
+	p := newPushFixture(t)
 	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 	p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
 	p.run("eve", "Groups.WithdrawRequest", "conversation_id: %d", tribe)
 	p.wantNotices("she has withdrawn it", "bob", "[ASKED_TO_JOIN]")
 }
 
-func TestAModeratorHearsOfTheNextRequestAfterAnotherOneHasDecided(t *testing.T) {
+func TestNotices_NextRequestNotifiesAfterOthersDecision(t *testing.T) {
 	for _, looks := range []bool{true, false} {
-		p := newPocket(t)
+		p := newPushFixture(t)
 		tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 		p.run("ann", "Groups.AskToJoin", "conversation_id: %d", tribe)
 		p.run("bob", "Groups.Decide", `conversation_id: %d user_id: "ann" approve: true`, tribe)
 		p.run("bob", "Groups.SetRole", `conversation_id: %d user_id: "ann" role: ADMIN`, tribe)
 		p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
-		if p.rings(); looks {
+		if p.deliverAll(); looks {
 			p.run("bob", "Notices.MarkSeen", "")
 		}
 		p.run("ann", "Groups.Decide", `conversation_id: %d user_id: "eve"`, tribe)
-		p.rings()
+		p.deliverAll()
 		before := p.rung
 		if p.run("cat", "Groups.AskToJoin", "conversation_id: %d", tribe); !looks {
-			p.after(time.Hour + time.Second)
+			p.WaitAndSettle(time.Hour + time.Second)
 		}
-		if p.rings(); p.rung != before+1 {
+		if p.deliverAll(); p.rung != before+1 {
 			t.Errorf("if he looks (%t), the next request rings %d times, want once", looks, p.rung-before)
 		}
 	}
 }
 
-func TestAModeratorWhoHasDecidedHearsOfTheNextRequestAtOnce(t *testing.T) {
-	p := newPocket(t)
+func TestNotices_NextRequestNotifiesAfterOwnDecision(t *testing.T) {
+	p := newPushFixture(t)
 	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 	for _, who := range []string{"ann", "cat"} {
 		p.run(who, "Groups.AskToJoin", "conversation_id: %d", tribe)
 		p.want(who+" asks", "Paddlers|Somebody asks to join")
 		p.run("bob", "Groups.Decide", "conversation_id: %d user_id: %q approve: true", tribe, who)
-		p.want("it is decided", takenBack)
+		p.want("it is decided", retracted)
 	}
 }
 
-func TestTheNoticeOfReportsGoesWithTheLastCaseThatItsModeratorCanSee(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestNotices_ReportNoticeIsDeletedWithLastVisibleCase(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 	p.run("eve", "Groups.Join", "conversation_id: %d", tribe)
 	p.run("ann", "Groups.SetRole", `conversation_id: %d user_id: "bob" role: ADMIN`, tribe)
@@ -420,9 +423,9 @@ func TestTheNoticeOfReportsGoesWithTheLastCaseThatItsModeratorCanSee(t *testing.
 	p.wantNotices("the last one is handed over", "ann", "[]")
 }
 
-func TestTheNoticesOfCommentsLeaveWhoCanNoLongerReadTheirPost(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestNotices_CommentNoticesAreDeletedWhenAccessEnds(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 	post := p.say("ann", tribe, "look")
 	p.say("cat", p.run("cat", "Comments.Open", "conversation_id: %d seq: %d", tribe, post).(*pb.OpenThreadResponse).ConversationId, "@bob look")
@@ -433,9 +436,9 @@ func TestTheNoticesOfCommentsLeaveWhoCanNoLongerReadTheirPost(t *testing.T) {
 	p.wantNotices("it is hers", "ann", "[COMMENTED]")
 }
 
-func TestMembersHearThatTheOperatorHasEndedTheirTribe(t *testing.T) {
-	p := newPocket(t, "max_invites", 2)
-	tribe := p.tribe()
+func TestNotices_MembersLearnOfDissolutionByOperator(t *testing.T) {
+	p := newPushFixture(t, "max_invites", 2)
+	tribe := p.createJoinedTribe()
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 	for _, id := range []uint64{tribe, p.group} {
 		do[*pb.DissolveResponse](p.server, moderator, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: id})
@@ -446,29 +449,29 @@ func TestMembersHearThatTheOperatorHasEndedTheirTribe(t *testing.T) {
 	}
 }
 
-func TestNobodyIsRemindedOfADateAfterTheEndOfItsTribe(t *testing.T) {
+func TestNotices_NoReminderAfterDissolution(t *testing.T) {
 	for starts, want := range map[string]string{"2026-01-07T20": "[TOMORROW DISSOLVED]", "2026-01-08T10": "[DISSOLVED]"} {
-		p := newPocket(t)
-		tribe := p.tribe()
+		p := newPushFixture(t)
+		tribe := p.createJoinedTribe()
 		seq := p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "%s:00" ends: "%[2]s:30"`, tribe, starts).(*pb.CreateGatheringResponse).Seq
 		p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 		p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
-		p.after(time.Second)
-		p.after((6*24 + 12) * time.Hour)
+		p.WaitAndSettle(time.Second)
+		p.WaitAndSettle((6*24 + 12) * time.Hour)
 		p.wantNotices("it begins at "+starts, "bob", want)
 	}
 }
 
-func TestAReplyBehindAnUnreadMentionRingsAtThePace(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestNotices_ReplyAfterUnreadMentionIsThrottled(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	thread := p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, p.say("bob", tribe, "mine")).(*pb.OpenThreadResponse).ConversationId
 	his := p.say("bob", thread, "well?")
 	p.say("ann", thread, "@bob one")
 	p.want("a mention", mentioned)
-	p.after(time.Minute)
+	p.WaitAndSettle(time.Minute)
 	p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "two"}} reply {seq: %d}`, thread, his)
 	p.want("a reply")
-	p.after(time.Hour)
+	p.WaitAndSettle(time.Hour)
 	p.want("after the pace", "Paddlers|New reply to your comment")
 }

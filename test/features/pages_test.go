@@ -10,29 +10,29 @@ import (
 	"kith/actors/pb"
 )
 
-func TestAFormerFollowerReadsAPageAsAStranger(t *testing.T) {
+func TestPages_FormerFollowerReadsAsStranger(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	page := do[*pb.OpenPageResponse](s, ann, "Pages.Open", &pb.OpenPageRequest{}).ConversationId
 	s.follow(bob, "ann")
-	_, _ = s.try(ann, "Pages.Accept", &pb.AcceptFollowerRequest{UserId: "bob"}) // Not every page asks.
-	s.send(ann, page, "canary for followers")
-	diary := s.send(ann, page, "canary for nobody")
+	_, _ = s.Try(ann, "Pages.Accept", &pb.AcceptFollowerRequest{UserId: "bob"}) // Not every page asks.
+	s.Send(ann, page, "canary for followers")
+	diary := s.Send(ann, page, "canary for nobody")
 	address := func(kind pb.Readers_Kind) {
 		do[*pb.ChangePostResponse](s, ann, "Posts.Change", &pb.ChangePostRequest{ConversationId: page, Seq: diary, Readers: &pb.Readers{Kind: kind}})
 	}
 	if address(pb.Readers_ONLY_ME); strings.Count(fmt.Sprint(s.texts(bob, page)), "canary") != 1 {
 		t.Fatalf("a follower reads %q", s.texts(bob, page))
 	}
-	s.block(ann, bob)
-	if address(pb.Readers_MEMBERS); strings.Contains(fmt.Sprint(s.texts(bob, page)), "canary") || s.forwards(bob, page, diary) {
+	s.Block(ann, bob)
+	if address(pb.Readers_MEMBERS); strings.Contains(fmt.Sprint(s.texts(bob, page)), "canary") || s.canForward(bob, page, diary) {
 		t.Errorf("after the block they read %q, or can forward it", s.texts(bob, page))
 	}
 }
 
-func TestWhoHidesTheirFollowsIsInNoListOfOthers(t *testing.T) {
+func TestPages_HiddenFollowsAreInNoList(t *testing.T) {
 	s := newServer(t)
-	ann, bob, star := s.signUp("ann"), s.signUp("bob"), s.signUp("star")
+	ann, bob, star := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("star")
 	for _, c := range []entity.Caller{ann, star} {
 		for _, act := range []pb.Act{pb.Act_FOLLOW, pb.Act_SEE_FOLLOWS} {
 			do[*pb.SetPrivacyResponse](s, c, "Privacy.Set", &pb.SetPrivacyRequest{Act: act, Audience: pb.Audience_EVERYBODY})

@@ -19,9 +19,9 @@ const (
 	near       = "ann friend contact"
 )
 
-// onCards has every field of ann's card: its value, and who gets it while she has chosen no rules, as an
+// cardFields has every field of ann's card: its value, and who gets it while she has chosen no rules, as an
 // adult and as a minor. For all others it is empty. The onlookers are those of noticing_test.go.
-var onCards = map[string]struct{ value, adult, minor string }{
+var cardFields = map[string]struct{ value, adult, minor string }{
 	"user_id":      {"ann", everybody, everybody},
 	"first_name":   {"Ann", everybody, everybody},
 	"last_name":    {"Lee", everybody, everybody},
@@ -46,19 +46,19 @@ var onCards = map[string]struct{ value, adult, minor string }{
 	"named.first_name": {}, "named.last_name": {}, "blocked": {}, "mark": {}, "gone": {}, "assistant": {},
 }
 
-func TestEveryFieldOfACard(t *testing.T) {
+func TestPeople_CardFieldVisibility(t *testing.T) {
 	for _, minor := range []bool{false, true} {
-		s := newStreet(t)
+		s := newObserverFixture(t)
 		s.act("Profiles.Change", `last_name: "Lee" gender: "woman" phone_number: "+15550000009"`)
 		s.act("Presence.SetStatus", `status: "at sea"`)
 		if minor {
 			s.act("Ages.Declare", `birth_date: "2011-06-01"`)
 			s.follow(caller(1, "friend"), ann) // Instead of the stranger, whom a minor loses.
 		}
-		s.after(time.Minute)
-		for _, who := range append([]string{ann}, onlookers...) {
-			leaves("", s.card(caller(1, who), caller(1, ann), s.team).ProtoReflect(), func(field, got string) {
-				row, listed := onCards[field]
+		s.WaitAndSettle(time.Minute)
+		for _, who := range append([]string{ann}, observers...) {
+			walkFields("", s.card(caller(1, who), caller(1, ann), s.team).ProtoReflect(), func(field, got string) {
+				row, listed := cardFields[field]
 				if minor {
 					row.adult = row.minor
 				}
@@ -75,13 +75,13 @@ func TestEveryFieldOfACard(t *testing.T) {
 	}
 }
 
-// leaves yields all fields that a message can have, with "" for those that it has not.
-func leaves(prefix string, m protoreflect.Message, yield func(field, value string)) {
+// walkFields yields all fields that a message can have, with "" for those that it has not.
+func walkFields(prefix string, m protoreflect.Message, yield func(field, value string)) {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
 		switch f := fields.Get(i); {
 		case f.Message() != nil && !f.IsList():
-			leaves(prefix+f.TextName()+".", m.Get(f).Message(), yield)
+			walkFields(prefix+f.TextName()+".", m.Get(f).Message(), yield)
 		case m.Has(f):
 			yield(prefix+f.TextName(), fmt.Sprint(m.Get(f)))
 		default:
@@ -90,8 +90,8 @@ func leaves(prefix string, m protoreflect.Message, yield func(field, value strin
 	}
 }
 
-func TestTheBioFollowsThePictureUntilItHasItsOwnRule(t *testing.T) {
-	s := newStreet(t)
+func TestPeople_BioInheritsAvatarRule(t *testing.T) {
+	s := newObserverFixture(t)
 	for _, step := range []struct{ method, text, want string }{
 		{"Privacy.Except", `act: SEE_PROFILE user_ids: "friend" rule: REFUSED`, ""},
 		{"Privacy.Except", `act: SEE_BIO user_ids: "member" rule: REFUSED`, ""},
@@ -104,23 +104,23 @@ func TestTheBioFollowsThePictureUntilItHasItsOwnRule(t *testing.T) {
 	}
 }
 
-func TestAProfileHasOnlyTheNumberOfItsOwner(t *testing.T) {
-	s, me, other := newStreet(t), caller(1, ann), "+15550000008"
-	if _, refused := s.try(me, "Profiles.Change", &pb.ChangeProfileRequest{PhoneNumber: &other}); refused == nil {
+func TestPeople_ProfileHasOnlyOwnersNumber(t *testing.T) {
+	s, me, other := newObserverFixture(t), caller(1, ann), "+15550000008"
+	if _, refused := s.Try(me, "Profiles.Change", &pb.ChangeProfileRequest{PhoneNumber: &other}); refused == nil {
 		t.Error("ann shows somebody else's number")
 	}
 	s.act("Profiles.Change", `phone_number: "+15550000009"`)
-	s.callInside(caller(1, "stranger"), "Devices.Connect", &pb.ConnectDeviceRequest{IssuedAt: 200, PhoneNumber: 15550000009})
-	if s.rowsWith("+15550000009") > 0 {
+	s.CallInternal(caller(1, "stranger"), "Devices.Connect", &pb.ConnectDeviceRequest{IssuedAt: 200, PhoneNumber: 15550000009})
+	if s.CountRowsWith("+15550000009") > 0 {
 		t.Error("the number stays, although it has a new owner")
 	}
 }
 
-func TestTheBioOfSomebodyWhoIsBlockedIsNotShown(t *testing.T) {
+func TestPeople_BioOfBlockedUserIsHidden(t *testing.T) {
 	s := newServer(t)
-	ann, ex, bio := s.signUp("ann"), s.signUp("ex"), "Ann, answer me"
-	s.send(ex, s.openDirect(ann, ex), "hi")
-	s.block(ann, ex)
+	ann, ex, bio := s.SignUp("ann"), s.SignUp("ex"), "Ann, answer me"
+	s.Send(ex, s.OpenDirect(ann, ex), "hi")
+	s.Block(ann, ex)
 	do[*pb.ChangeProfileResponse](s, ex, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &ex.User, Bio: &bio})
 	if card := do[*pb.GetPeopleResponse](s, ann, "People.Get", &pb.GetPeopleRequest{UserIds: []string{"ex"}}).People[0]; card.Bio != "" {
 		t.Errorf("she reads %q", card.Bio)

@@ -7,9 +7,9 @@ import (
 	"kith/actors/pb"
 )
 
-func TestHoweverLargeMessagesAreTheirPinsCanBeListed(t *testing.T) {
+func TestPins_LargestMessagesCanBeListed(t *testing.T) {
 	s := newServer(t)
-	team, who := s.joined(1)
+	team, who := s.createGroupOfSize(1)
 	for range 20 {
 		content := &pb.Content{Type: &pb.Content_Custom{Custom: &pb.Custom{Type: "x", Data: strings.Repeat("x", 20<<10)}}}
 		seq := do[*pb.SendResponse](s, who[0], "Messages.Send", &pb.SendRequest{ConversationId: team, Content: content}).Seq

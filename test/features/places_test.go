@@ -16,14 +16,14 @@ import (
 	"kith/geo"
 )
 
-func (s *server) puts(who string, id uint64, at geo.Point, until int64) {
-	s.t.Helper()
+func (s *server) putPlace(who string, id uint64, at geo.Point, until int64) {
+	s.T.Helper()
 	do[*pb.PutPlaceResponse](s, caller(1, who), "Places.Put", &pb.PutPlaceRequest{ConversationId: id, Latitude: at.Lat, Longitude: at.Lng, Until: until})
 }
 
-// around returns all pages of the district of a point.
-func (s *server) around(at geo.Point, limit uint32) (all []*pb.Place) {
-	s.t.Helper()
+// placesAround returns all pages of the district of a point.
+func (s *server) placesAround(at geo.Point, limit uint32) (all []*pb.Place) {
+	s.T.Helper()
 	for req := (&pb.AroundPlacesRequest{District: geo.At(at, geo.Coarsest).District(), Limit: limit}); ; {
 		page := do[*pb.AroundPlacesResponse](s, caller(1, "stranger"), "Places.Around", req)
 		if all, req.Cursor = append(all, page.Places...), page.Cursor; req.Cursor == "" {
@@ -33,47 +33,47 @@ func (s *server) around(at geo.Point, limit uint32) (all []*pb.Place) {
 }
 
 func (s *server) groupForMap(c entity.Caller) uint64 {
-	s.t.Helper()
+	s.T.Helper()
 	return do[*pb.CreateGroupResponse](s, c, "Groups.Create", &pb.CreateGroupRequest{Name: "team", JoinRule: pb.JoinRule_OPEN, HistoryHidden: true}).ConversationId
 }
 
-func TestAPlaceThatEndsLeavesNoRowAndMembersAreTold(t *testing.T) {
+func TestPlaces_EndLeavesNoRowAndNotifiesMembers(t *testing.T) {
 	me, owner := caller(1, ann), caller(1, "owner")
 	for name, ends := range map[string]func(s *server, id uint64){
-		"removed":      func(s *server, id uint64) { s.try(owner, "Places.Remove", &pb.RemovePlaceRequest{ConversationId: id}) },
-		"time is over": func(s *server, _ uint64) { s.passes(time.Hour) },
+		"removed":      func(s *server, id uint64) { s.Try(owner, "Places.Remove", &pb.RemovePlaceRequest{ConversationId: id}) },
+		"time is over": func(s *server, _ uint64) { s.Wait(time.Hour) },
 		"closed": func(s *server, id uint64) {
-			s.try(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_INVITED})
+			s.Try(owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: id, JoinRule: pb.JoinRule_INVITED})
 		},
-		"dissolved":  func(s *server, id uint64) { s.try(owner, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: id}) },
-		"she leaves": func(s *server, id uint64) { s.try(me, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}) },
+		"dissolved":  func(s *server, id uint64) { s.Try(owner, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: id}) },
+		"she leaves": func(s *server, id uint64) { s.Try(me, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}) },
 		"she is removed": func(s *server, id uint64) {
-			s.try(owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: id, UserId: ann})
+			s.Try(owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: id, UserId: ann})
 		},
 		"she is no admin": func(s *server, id uint64) {
-			s.try(owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: ann, Role: pb.Role_MEMBER})
+			s.Try(owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: ann, Role: pb.Role_MEMBER})
 		},
 		"she is a minor": func(s *server, _ uint64) {
 			pol, _ := policy.Profile("dev")
 			user.AskAge.Set(&pol, true)
 			s.Policy(pol)
-			s.try(me, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "2009-06-01"})
+			s.Try(me, "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "2009-06-01"})
 		},
 		"she is erased": func(s *server, _ uint64) {
 			s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
-			s.deleteAccount(me)
+			s.DeleteAccount(me)
 		},
 	} {
-		for kind, open := range map[string]func(*server, entity.Caller) uint64{"group": (*server).groupForMap, "channel": (*server).openChannel} {
+		for kind, open := range map[string]func(*server, entity.Caller) uint64{"group": (*server).groupForMap, "channel": (*server).createChannel} {
 			t.Run(kind+", "+name, func(t *testing.T) {
 				s := newServer(t)
 				id := open(s, owner)
 				s.joins(ann, id)
 				do[*pb.SetRoleResponse](s, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: ann, Role: pb.Role_ADMIN})
-				s.puts(ann, id, louvre, s.Now().Add(time.Hour).UnixMilli())
+				s.putPlace(ann, id, louvre, s.Now().Add(time.Hour).UnixMilli())
 				rows := func() (tables []string) {
 					_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // A model does not fail.
-						if table, _ := s.reg.TableOf(key); strings.Contains(table, "Place") {
+						if table, _ := s.Registry.TableOf(key); strings.Contains(table, "Place") {
 							tables = append(tables, table)
 						}
 						return true
@@ -81,7 +81,7 @@ func TestAPlaceThatEndsLeavesNoRowAndMembersAreTold(t *testing.T) {
 					return tables
 				}
 				point, told := binary.LittleEndian.AppendUint64(nil, math.Float64bits(louvre.Lat)), 0
-				if len(rows()) != 3 || !s.anyRowHas(point) {
+				if len(rows()) != 3 || !s.AnyRowHas(point) {
 					t.Fatalf("the place has the rows %v", rows())
 				}
 				s.Heard = func(e *entity.Event) {
@@ -89,42 +89,42 @@ func TestAPlaceThatEndsLeavesNoRowAndMembersAreTold(t *testing.T) {
 						told++
 					}
 				}
-				if ends(s, id); len(rows()) > 0 || s.anyRowHas(point) || told != 1 {
-					t.Errorf("rows of %v are left, one has the point: %v, and the members were told %d times", rows(), s.anyRowHas(point), told)
+				if ends(s, id); len(rows()) > 0 || s.AnyRowHas(point) || told != 1 {
+					t.Errorf("rows of %v are left, one has the point: %v, and the members were told %d times", rows(), s.AnyRowHas(point), told)
 				}
 			})
 		}
 	}
 }
 
-func TestAPlaceIsInTheCopyOfWhoHasPutItAndOfNobodyElse(t *testing.T) {
-	s := newStreet(t)
+func TestPlaces_ExportedOnlyToCreator(t *testing.T) {
+	s := newObserverFixture(t)
 	do[*pb.DeclareAgeResponse](s.server, caller(1, ann), "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1980-06-01"})
 	hidden := true
 	do[*pb.ChangeGroupResponse](s.server, caller(1, ann), "Groups.Change", &pb.ChangeGroupRequest{ConversationId: s.team, HistoryHidden: &hidden})
-	s.puts(ann, s.team, louvre, 0)
+	s.putPlace(ann, s.team, louvre, 0)
 	for who, want := range map[string]bool{ann: true, "member": false} {
-		if got := strings.Contains(fmt.Sprint(s.copyFor(caller(1, who))), "48.861"); got != want {
+		if got := strings.Contains(fmt.Sprint(s.exportRows(caller(1, who))), "48.861"); got != want {
 			t.Errorf("the copy for %s has the point: %v", who, got)
 		}
 	}
 }
 
-func TestGroupsThatNobodyHasJoinedComeLastInTheirDistrict(t *testing.T) {
+func TestPlaces_EmptyGroupsRankLast(t *testing.T) {
 	s := newServer(t)
 	for i := range 60 {
 		spammer := fmt.Sprint("spammer", i/5)
-		s.puts(spammer, s.groupForMap(caller(1, spammer)), louvre, 0)
+		s.putPlace(spammer, s.groupForMap(caller(1, spammer)), louvre, 0)
 	}
-	joined, invited, left := s.groupForMap(caller(1, ann)), s.openChannel(caller(1, ann)), s.openChannel(caller(1, ann))
+	joined, invited, left := s.groupForMap(caller(1, ann)), s.createChannel(caller(1, ann)), s.createChannel(caller(1, ann))
 	var guests []string
 	for i := range 8 {
 		guests = append(guests, fmt.Sprint("guest", i))
-		s.openDirect(caller(1, ann), caller(1, guests[i]))
+		s.OpenDirect(caller(1, ann), caller(1, guests[i]))
 		s.joins(guests[i], left)
 	}
 	for _, id := range []uint64{joined, invited, left} {
-		s.puts(ann, id, louvre, 0)
+		s.putPlace(ann, id, louvre, 0)
 	}
 	do[*pb.InviteResponse](s, caller(1, ann), "Groups.Invite", &pb.InviteRequest{ConversationId: invited, UserIds: guests[:4]})
 	for i, guest := range guests {
@@ -134,7 +134,7 @@ func TestGroupsThatNobodyHasJoinedComeLastInTheirDistrict(t *testing.T) {
 	}
 	for _, limit := range []uint32{0, 1, 7, 1000} {
 		var ids []uint64
-		for _, p := range s.around(louvre, limit) {
+		for _, p := range s.placesAround(louvre, limit) {
 			ids = append(ids, p.ConversationId)
 		}
 		if len(ids) != 63 || len(slices.Compact(slices.Sorted(slices.Values(ids)))) != 63 || !slices.Equal(ids[:3], []uint64{joined, invited, left}) {
@@ -143,25 +143,25 @@ func TestGroupsThatNobodyHasJoinedComeLastInTheirDistrict(t *testing.T) {
 	}
 }
 
-func TestAPlaceIsFoundAtThePolesAndFromBothSidesOfTheDateLine(t *testing.T) {
+func TestPlaces_FoundAtPolesAndDateLine(t *testing.T) {
 	for at, from := range map[geo.Point]geo.Point{
 		{Lat: 90, Lng: 10}: {Lat: 90, Lng: -170}, {Lat: -90}: {Lat: -90, Lng: 99}, {Lat: -16.8, Lng: 180}: {Lat: -16.8, Lng: -180},
 		{Lat: 51.4779, Lng: -1e-9}: {Lat: 51.4779}, {Lat: 64.7, Lng: 10.5362}: {Lat: 64.7, Lng: 10.5362}, // The last is in a pentagon.
 	} {
 		s := newServer(t)
-		s.puts(ann, s.groupForMap(caller(1, ann)), at, 0)
-		if got := s.around(from, 0); len(got) != 1 || math.Signbit(got[0].Longitude) {
+		s.putPlace(ann, s.groupForMap(caller(1, ann)), at, 0)
+		if got := s.placesAround(from, 0); len(got) != 1 || math.Signbit(got[0].Longitude) {
 			t.Errorf("from %v the place at %v is %v", from, at, got)
 		}
 	}
 }
 
-func TestAMinorGetsThePointOfAPlaceOnlyAsAMember(t *testing.T) {
+func TestPlaces_MinorGetsPointOnlyAsMember(t *testing.T) {
 	s := newServer(t)
-	ann, mia := s.signUp("ann"), s.signUp("mia")
-	s.turnsOutAMinor(mia)
-	channel := s.openChannel(ann)
-	s.puts("ann", channel, geo.Point{Lat: 52.5, Lng: 13.4}, 0)
+	ann, mia := s.SignUp("ann"), s.SignUp("mia")
+	s.correctToMinor(mia)
+	channel := s.createChannel(ann)
+	s.putPlace("ann", channel, geo.Point{Lat: 52.5, Lng: 13.4}, 0)
 	get := &pb.GetPlaceRequest{ConversationId: channel}
 	if got := do[*pb.GetPlaceResponse](s, mia, "Places.Get", get); got.Place != nil {
 		t.Errorf("a minor who has found the channel gets %v", got)

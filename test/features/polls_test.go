@@ -6,20 +6,20 @@ import (
 	"kith/actors/pb"
 )
 
-func TestHoweverManyPollsThereAreAConversationCanBeCleared(t *testing.T) {
+func TestPolls_ManyPollsDoNotPreventClearing(t *testing.T) {
 	s := newServer(t)
-	s.with(clearing)
+	s.with(clearingPolicy)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
-	ab := s.openDirect(alice, bob)
+	ab := s.OpenDirect(alice, bob)
 	for range 2000 {
 		do[*pb.CreatePollResponse](s, bob, "Polls.Create", &pb.CreatePollRequest{ConversationId: ab, Question: "?", Options: []string{"a"}, Seconds: 2_000_000})
 	}
 	do[*pb.ClearDirectResponse](s, alice, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: ab})
 }
 
-func TestABlockHidesAVoteInATribe(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestPolls_BlockHidesVoteInTribe(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 	seq := p.run("ann", "Polls.Create", `conversation_id: %d question: "Who comes?" options: "I do"`, tribe).(*pb.CreatePollResponse).Seq
 	p.run("bob", "Polls.Vote", "conversation_id: %d seq: %d options: 1", tribe, seq)
@@ -31,14 +31,14 @@ func TestABlockHidesAVoteInATribe(t *testing.T) {
 	}
 }
 
-func TestThePagesOfVotersStayWithinTheSmallestLimits(t *testing.T) {
-	d := newDiscussion(t, 110)
+func TestPolls_VoterPagesFitMinimumLimits(t *testing.T) {
+	d := newTribeFixture(t, 110)
 	poll := do[*pb.CreatePollResponse](d.server, d.people[0], "Polls.Create", &pb.CreatePollRequest{ConversationId: d.tribe, Question: "Who?", Options: []string{"I"}}).Seq
 	for _, p := range d.people {
 		do[*pb.PollVoteResponse](d.server, p, "Polls.Vote", &pb.PollVoteRequest{ConversationId: d.tribe, Seq: poll, Options: []uint32{1}})
 	}
-	d.block(d.people[7], d.people[1])
-	d.limit("query_asks", 200)
+	d.Block(d.people[7], d.people[1])
+	d.SetLimit("query_asks", 200)
 	n := 0
 	for cursor, more := "", true; more; more = cursor != "" {
 		page := do[*pb.PollVotersResponse](d.server, d.people[1], "Polls.Voters", &pb.PollVotersRequest{ConversationId: d.tribe, Seq: poll, Cursor: cursor})
@@ -49,9 +49,9 @@ func TestThePagesOfVotersStayWithinTheSmallestLimits(t *testing.T) {
 	}
 }
 
-func TestAVisitorSeesAPublicPollAndNoOther(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestPolls_VisitorSeesOnlyPublicPolls(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	ask := func(readers string) uint64 {
 		return p.run("ann", "Polls.Create", `conversation_id: %d question: "Where?" options: "here" readers {kind: %s}`, tribe, readers).(*pb.CreatePollResponse).Seq
 	}

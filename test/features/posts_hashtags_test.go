@@ -10,15 +10,15 @@ import (
 	"kith/actors/pb"
 )
 
-// tags posts a text that is one hashtag.
-func (d *discussion) tags(who entity.Caller, hashtag string, readers pb.Readers_Kind) uint64 {
-	content := say(hashtag)
+// postHashtag posts a text that is one hashtag.
+func (d *tribeFixture) postHashtag(who entity.Caller, hashtag string, readers pb.Readers_Kind) uint64 {
+	content := textContent(hashtag)
 	content.GetText().Entities = []*pb.TextEntity{{Type: "hashtag", Length: uint32(conversation.UTF16Units(hashtag))}}
 	return do[*pb.SendResponse](d.server, who, "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: content, Readers: &pb.Readers{Kind: readers}}).Seq
 }
 
-// pagesOf returns the seqs and the cursor of each page with a hashtag.
-func (d *discussion) pagesOf(who entity.Caller, hashtag string) (pages []string) {
+// hashtagPages returns the seqs and the cursor of each page with a hashtag.
+func (d *tribeFixture) hashtagPages(who entity.Caller, hashtag string) (pages []string) {
 	for req := (&pb.ListPostsRequest{ConversationId: d.tribe, Hashtag: hashtag}); len(pages) == 0 || req.Cursor != ""; {
 		page, seqs := do[*pb.ListPostsResponse](d.server, who, "Posts.List", req), []uint64{}
 		for _, post := range page.Posts {
@@ -30,31 +30,31 @@ func (d *discussion) pagesOf(who entity.Caller, hashtag string) (pages []string)
 }
 
 // Eve fills the list of a hashtag with posts of a second account, which she may not read either.
-func TestNoCursorTellsWhichHashtagAHiddenPostHas(t *testing.T) {
+func TestPosts_CursorRevealsNoHiddenHashtag(t *testing.T) {
 	pages := func(secret string) string {
-		d := newDiscussion(t, 3)
+		d := newTribeFixture(t, 3)
 		ann, eve, second := d.people[0], d.people[1], d.people[2]
-		d.tags(ann, secret, pb.Readers_ONLY_ME)
+		d.postHashtag(ann, secret, pb.Readers_ONLY_ME)
 		for range 200 {
-			d.tags(second, "#pregnant", pb.Readers_ONLY_ME)
+			d.postHashtag(second, "#pregnant", pb.Readers_ONLY_ME)
 		}
-		return fmt.Sprint(d.pagesOf(eve, "pregnant"))
+		return fmt.Sprint(d.hashtagPages(eve, "pregnant"))
 	}
 	if right, wrong := pages("#pregnant"), pages("#divorced"); right != wrong {
 		t.Errorf("a right guess gets %s, and a wrong one %s", right, wrong)
 	}
 }
 
-func TestThePagesOfHashtagsAlbumsAndFilesLeadThroughALongLog(t *testing.T) {
-	d := newGallery(t, 2)
-	d.limit("step_reads", 2000)
-	d.postFor(d.people[0], d.picture(d.people[0]), pb.Readers_MEMBERS)
-	first := d.tags(d.people[0], "#caves", pb.Readers_MEMBERS)
+func TestPosts_HashtagAlbumAndFileListsSpanLongLog(t *testing.T) {
+	d := newAlbumFixture(t, 2)
+	d.SetLimit("step_reads", 2000)
+	d.postFor(d.people[0], d.uploadImage(d.people[0]), pb.Readers_MEMBERS)
+	first := d.postHashtag(d.people[0], "#caves", pb.Readers_MEMBERS)
 	for range 8200 {
-		d.tags(d.people[0], "#caves", pb.Readers_ONLY_ME)
+		d.postHashtag(d.people[0], "#caves", pb.Readers_ONLY_ME)
 	}
-	last := d.tags(d.people[0], "#caves", pb.Readers_MEMBERS)
-	if got, want := fmt.Sprint(d.pagesOf(d.people[1], "caves")), fmt.Sprintf("[[%d]%s [%d]]", last, entity.Cursor(4096), first); got != want {
+	last := d.postHashtag(d.people[0], "#caves", pb.Readers_MEMBERS)
+	if got, want := fmt.Sprint(d.hashtagPages(d.people[1], "caves")), fmt.Sprintf("[[%d]%s [%d]]", last, entity.Cursor(4096), first); got != want {
 		t.Errorf("the pages are %s, want %s", got, want)
 	}
 	albums, files := &pb.ListAlbumsResponse{}, &pb.SharedFilesResponse{}
@@ -68,11 +68,11 @@ func TestThePagesOfHashtagsAlbumsAndFilesLeadThroughALongLog(t *testing.T) {
 }
 
 // Each of a hundred marks may cover the whole text, and one letter can become eighteen when it is normalised.
-func TestOnlyTheBeginningOfALongHashtagCounts(t *testing.T) {
-	d := newDiscussion(t, 1)
+func TestPosts_LongHashtagIsTruncated(t *testing.T) {
+	d := newTribeFixture(t, 1)
 	long := "#" + strings.Repeat("\ufdfa", 100)
-	seq := d.tags(d.people[0], long+"a", pb.Readers_MEMBERS)
-	if got, want := d.pagesOf(d.people[0], long[1:]+"b")[0], fmt.Sprint([]uint64{seq}); got != want {
+	seq := d.postHashtag(d.people[0], long+"a", pb.Readers_MEMBERS)
+	if got, want := d.hashtagPages(d.people[0], long[1:]+"b")[0], fmt.Sprint([]uint64{seq}); got != want {
 		t.Errorf("the list has %s, want %s", got, want)
 	}
 }

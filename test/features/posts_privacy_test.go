@@ -10,70 +10,70 @@ import (
 	"kith/actors/pb"
 )
 
-func (d *discussion) postFor(author entity.Caller, content *pb.Content, kind pb.Readers_Kind, chosen ...string) uint64 {
-	d.t.Helper()
+func (d *tribeFixture) postFor(author entity.Caller, content *pb.Content, kind pb.Readers_Kind, chosen ...string) uint64 {
+	d.T.Helper()
 	return do[*pb.SendResponse](d.server, author, "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: content, Readers: &pb.Readers{Kind: kind, UserIds: chosen}}).Seq
 }
 
-func (d *discussion) reads(reader entity.Caller, post uint64) bool {
-	_, refused := d.try(reader, "Posts.Get", &pb.GetPostRequest{ConversationId: d.tribe, Seq: post})
+func (d *tribeFixture) canRead(reader entity.Caller, post uint64) bool {
+	_, refused := d.Try(reader, "Posts.Get", &pb.GetPostRequest{ConversationId: d.tribe, Seq: post})
 	return refused == nil
 }
 
-func (d *discussion) ban(whom entity.Caller) {
-	d.t.Helper()
+func (d *tribeFixture) ban(whom entity.Caller) {
+	d.T.Helper()
 	do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: d.tribe, UserId: whom.User})
 }
 
-// wholly returns a text that is one entity.
-func wholly(text, kind, value string) *pb.Content {
-	content := say(text)
+// textWithEntity returns a text that is one entity.
+func textWithEntity(text, kind, value string) *pb.Content {
+	content := textContent(text)
 	content.GetText().Entities = []*pb.TextEntity{{Type: kind, Length: uint32(len(text)), Value: value}}
 	return content
 }
 
 // Such a post and its comments would be a direct conversation that no moderator sees.
-func TestAStrangerCannotChooseAMinorAsTheirReader(t *testing.T) {
-	d := newDiscussion(t, 4)
+func TestPosts_StrangerCannotChooseMinorAsReader(t *testing.T) {
+	d := newTribeFixture(t, 4)
 	kid, eve, bob := d.people[1], d.people[2], d.people[3]
-	d.turnsOutAMinor(bob)
-	d.turnsOutAMinor(kid)
+	d.correctToMinor(bob)
+	d.correctToMinor(kid)
 	d.befriendIfHeard(kid, bob)
-	post := d.postFor(eve, wholly("hello", "mention", kid.User), pb.Readers_CHOSEN, kid.User, d.people[0].User)
-	if notices := do[*pb.ActivityResponse](d.server, kid, "Notices.List", &pb.ActivityRequest{}).Notices; len(notices) > 0 || d.reads(kid, post) {
+	post := d.postFor(eve, textWithEntity("hello", "mention", kid.User), pb.Readers_CHOSEN, kid.User, d.people[0].User)
+	if notices := do[*pb.ActivityResponse](d.server, kid, "Notices.List", &pb.ActivityRequest{}).Notices; len(notices) > 0 || d.canRead(kid, post) {
 		t.Errorf("the minor reads the post of a stranger, or has the notices %v", notices)
 	}
-	if !d.reads(d.people[0], post) || !d.reads(kid, d.postFor(bob, say("hello"), pb.Readers_CHOSEN, kid.User)) {
+	if !d.canRead(d.people[0], post) || !d.canRead(kid, d.postFor(bob, textContent("hello"), pb.Readers_CHOSEN, kid.User)) {
 		t.Error("an adult does not read it either, or the minor not that of a friend")
 	}
 }
 
-func TestStrangersReadNoMoreOfAMinorAfterTheirErasure(t *testing.T) {
-	d := newDiscussion(t, 3)
-	kid, stranger := d.people[1], d.signUp("stranger")
-	d.turnsOutAMinor(kid)
-	d.limit("account_delete_messages", false)
-	post := d.postFor(kid, say("my school"), pb.Readers_PUBLIC)
-	d.send(kid, d.thread, "my street")
-	d.send(d.people[2], d.thread, "well")
-	do[*pb.SendResponse](d.server, entity.KeyCaller(1, "shop", ""), "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: say("from the app")})
-	d.deleteAccount(kid)
-	d.after(time.Second)
-	if page := d.comments(stranger, 0, ""); len(page.Comments) != 2 || d.reads(stranger, post) {
-		t.Errorf("a stranger reads the post (%v), or other comments than those of the adult and the app: %v", d.reads(stranger, post), page)
+func TestPosts_ErasureOfMinorWidensNoAudience(t *testing.T) {
+	d := newTribeFixture(t, 3)
+	kid, stranger := d.people[1], d.SignUp("stranger")
+	d.correctToMinor(kid)
+	d.SetLimit("account_delete_messages", false)
+	post := d.postFor(kid, textContent("my school"), pb.Readers_PUBLIC)
+	d.Send(kid, d.thread, "my street")
+	d.Send(d.people[2], d.thread, "well")
+	do[*pb.SendResponse](d.server, entity.KeyCaller(1, "shop", ""), "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: textContent("from the app")})
+	d.DeleteAccount(kid)
+	d.WaitAndSettle(time.Second)
+	if page := d.comments(stranger, 0, ""); len(page.Comments) != 2 || d.canRead(stranger, post) {
+		t.Errorf("a stranger reads the post (%v), or other comments than those of the adult and the app: %v", d.canRead(stranger, post), page)
 	}
-	if page := d.comments(d.people[0], 0, ""); len(page.Comments) != 3 || !d.reads(d.people[2], post) {
+	if page := d.comments(d.people[0], 0, ""); len(page.Comments) != 3 || !d.canRead(d.people[2], post) {
 		t.Errorf("members miss the post, or a comment: %v", page)
 	}
 }
 
-func TestNoCursorLeadsToAPostThatIsNotForTheReader(t *testing.T) {
-	d := newDiscussion(t, 3)
+func TestPosts_CursorRevealsNoHiddenPost(t *testing.T) {
+	d := newTribeFixture(t, 3)
 	bob, eve := d.people[1], d.people[2]
-	d.postFor(bob, wholly("#pregnant", "hashtag", ""), pb.Readers_ONLY_ME)
-	d.postFor(bob, d.picture(bob), pb.Readers_ONLY_ME)
-	d.postFor(eve, wholly("#pregnant", "hashtag", ""), pb.Readers_ONLY_ME)
-	d.postFor(eve, d.picture(eve), pb.Readers_ONLY_ME)
+	d.postFor(bob, textWithEntity("#pregnant", "hashtag", ""), pb.Readers_ONLY_ME)
+	d.postFor(bob, d.uploadImage(bob), pb.Readers_ONLY_ME)
+	d.postFor(eve, textWithEntity("#pregnant", "hashtag", ""), pb.Readers_ONLY_ME)
+	d.postFor(eve, d.uploadImage(eve), pb.Readers_ONLY_ME)
 	if page := do[*pb.ListPostsResponse](d.server, eve, "Posts.List", &pb.ListPostsRequest{ConversationId: d.tribe, Hashtag: "pregnant", Limit: 1}); len(page.Posts) != 1 || page.Cursor != "" {
 		t.Errorf("the list says that a hidden post has the hashtag: %v", page)
 	}
@@ -82,13 +82,13 @@ func TestNoCursorLeadsToAPostThatIsNotForTheReader(t *testing.T) {
 	}
 }
 
-func TestAnOldPostDoesNotTellABannedAuthorWhoIsAMember(t *testing.T) {
-	d := newDiscussion(t, 3)
+func TestPosts_BannedAuthorLearnsNoMembers(t *testing.T) {
+	d := newTribeFixture(t, 3)
 	eve := d.people[2]
-	post := d.postFor(eve, say("hello"), pb.Readers_MEMBERS)
+	post := d.postFor(eve, textContent("hello"), pb.Readers_MEMBERS)
 	d.ban(eve)
 	choose := func(id string) string {
-		_, refused := d.try(eve, "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: post, Readers: &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: []string{id}}})
+		_, refused := d.Try(eve, "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: post, Readers: &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: []string{id}}})
 		return fmt.Sprint(refused)
 	}
 	if outsider, member := choose("stranger"), choose(d.people[1].User); member != outsider {
@@ -97,8 +97,8 @@ func TestAnOldPostDoesNotTellABannedAuthorWhoIsAMember(t *testing.T) {
 	do[*pb.ChangePostResponse](d.server, eve, "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: post, Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
 }
 
-func TestOnlyPostsWhoseAuthorsWereToldAreOnTheWeb(t *testing.T) {
-	d, nobody := newDiscussion(t, 2), entity.Caller{Tenant: 1, Number: 77}
+func TestPosts_PublicPageNeedsInformedAuthor(t *testing.T) {
+	d, nobody := newTribeFixture(t, 2), entity.Caller{Tenant: 1, Number: 77}
 	told := d.post
 	onWeb := func() (seqs []uint64) {
 		for _, post := range do[*pb.ListPostsResponse](d.server, nobody, "Posts.List", &pb.ListPostsRequest{ConversationId: d.tribe}).Posts {
@@ -106,51 +106,51 @@ func TestOnlyPostsWhoseAuthorsWereToldAreOnTheWeb(t *testing.T) {
 		}
 		return seqs
 	}
-	d.limit("public_pages", false)
-	d.publish(say("only for this server"))
+	d.SetLimit("public_pages", false)
+	d.publish(textContent("only for this server"))
 	widest := do[*pb.PostAudienceResponse](d.server, d.people[0], "Posts.Audience", &pb.PostAudienceRequest{ConversationId: d.tribe}).Audiences[0]
 	if seqs := onWeb(); len(seqs) > 0 || widest.OnWeb {
 		t.Errorf("without public pages the web has %v, and the audience is %v", seqs, widest)
 	}
-	d.limit("public_pages", true)
+	d.SetLimit("public_pages", true)
 	do[*pb.ChangePostResponse](d.server, d.people[0], "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: d.post, Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}})
 	if seqs := onWeb(); !slices.Equal(seqs, []uint64{told}) {
 		t.Errorf("the web has %v, want only %d", seqs, told)
 	}
 }
 
-func TestVotesAndAnswersForAFewAreNotShownToAll(t *testing.T) {
+func TestPosts_RestrictedVotesAndAnswersStayRestricted(t *testing.T) {
 	chosen := func(ids ...string) *pb.Readers { return &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: ids} }
-	o := newOuting(t, 4, &pb.CreateGatheringRequest{Readers: chosen("person1")})
+	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{Readers: chosen("person1")})
 	author, guest := o.people[0], o.people[1]
 	poll := do[*pb.CreatePollResponse](o.server, author, "Polls.Create", &pb.CreatePollRequest{ConversationId: o.tribe, Question: "Quit?", Options: []string{"yes", "no"}, Readers: chosen("person1")}).Seq
 	do[*pb.PollVoteResponse](o.server, guest, "Polls.Vote", &pb.PollVoteRequest{ConversationId: o.tribe, Seq: poll, Options: []uint32{1}})
-	o.answer(guest, pb.Attendance_GOING)
+	o.rsvp(guest, pb.Attendance_GOING)
 	for _, seq := range []uint64{o.seq, poll} {
 		do[*pb.ChangePostResponse](o.server, author, "Posts.Change", &pb.ChangePostRequest{ConversationId: o.tribe, Seq: seq, Readers: chosen("person1", "person2")})
-		if _, refused := o.try(author, "Posts.Change", &pb.ChangePostRequest{ConversationId: o.tribe, Seq: seq, Readers: &pb.Readers{Kind: pb.Readers_MEMBERS}}); refused == nil {
+		if _, refused := o.Try(author, "Posts.Change", &pb.ChangePostRequest{ConversationId: o.tribe, Seq: seq, Readers: &pb.Readers{Kind: pb.Readers_MEMBERS}}); refused == nil {
 			t.Errorf("post %d is shown to all members, with its answer", seq)
 		}
 	}
 }
 
-func TestHiddenPostsDoNotEmptyTheFirstPageOfAVisitor(t *testing.T) {
-	d := newDiscussion(t, 2)
+func TestPosts_HiddenPostsDoNotEmptyVisitorsPage(t *testing.T) {
+	d := newTribeFixture(t, 2)
 	for i := range 251 {
 		kind := pb.Readers_ONLY_ME
 		if i == 0 {
 			kind = pb.Readers_PUBLIC
 		}
-		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: say("hi"), Readers: &pb.Readers{Kind: kind}})
+		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: textContent("hi"), Readers: &pb.Readers{Kind: kind}})
 	}
-	if page := do[*pb.ListPostsResponse](d.server, d.signUp("visitor"), "Posts.List", &pb.ListPostsRequest{ConversationId: d.tribe}); len(page.Posts) == 0 {
+	if page := do[*pb.ListPostsResponse](d.server, d.SignUp("visitor"), "Posts.List", &pb.ListPostsRequest{ConversationId: d.tribe}); len(page.Posts) == 0 {
 		t.Errorf("the first page is %v", page)
 	}
 }
 
-func TestAnAuthorDoesNotLearnThatAPostWasOpened(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestPosts_AuthorDoesNotLearnOfOpening(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	seq := p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "for you"}} readers {kind: CHOSEN user_ids: "bob"}`, tribe).(*pb.SendResponse).Seq
 	p.run("bob", "Comments.Open", "conversation_id: %d seq: %d", tribe, seq)
 	if got := p.run("ann", "Comments.List", "conversation_id: %d seq: %d", tribe, seq).(*pb.ListCommentsResponse); got.ThreadId != 0 {
@@ -158,29 +158,29 @@ func TestAnAuthorDoesNotLearnThatAPostWasOpened(t *testing.T) {
 	}
 }
 
-func TestAPostForFewerDoesNotMoveATribeUpInTheList(t *testing.T) {
-	d := newDiscussion(t, 2)
+func TestPosts_RestrictedPostDoesNotReorderDialogs(t *testing.T) {
+	d := newTribeFixture(t, 2)
 	ann, bob := d.people[0], d.people[1]
-	d.after(time.Minute)
-	d.publish(say("for all"))
+	d.WaitAndSettle(time.Minute)
+	d.publish(textContent("for all"))
 	before := d.dialogs(bob)[0].At
-	d.after(time.Minute)
-	d.postFor(ann, say("a note"), pb.Readers_ONLY_ME)
+	d.WaitAndSettle(time.Minute)
+	d.postFor(ann, textContent("a note"), pb.Readers_ONLY_ME)
 	if his, hers := d.dialogs(bob)[0].At, d.dialogs(ann)[0].At; his != before || hers <= before {
 		t.Errorf("the tribe is at %d for him and at %d for her, want %d and later", his, hers, before)
 	}
 }
 
 // Eve fills the lists with albums and pictures of a second account, which she may not read either.
-func TestNoCursorTellsWhatAHiddenPostIs(t *testing.T) {
-	d := newDiscussion(t, 3)
+func TestPosts_CursorRevealsNoHiddenPostType(t *testing.T) {
+	d := newTribeFixture(t, 3)
 	eve, second := d.people[1], d.people[2]
-	picture := d.picture(second)
+	image := d.uploadImage(second)
 	for range 270 {
 		do[*pb.CreateAlbumResponse](d.server, second, "Albums.Create", &pb.CreateAlbumRequest{ConversationId: d.tribe, Title: "a", Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
 	}
 	for range 501 {
-		d.postFor(second, picture, pb.Readers_ONLY_ME)
+		d.postFor(second, image, pb.Readers_ONLY_ME)
 	}
 	if got := do[*pb.ListAlbumsResponse](d.server, eve, "Albums.List", &pb.ListAlbumsRequest{ConversationId: d.tribe}).Cursor; got != "" {
 		t.Errorf("the cursor of albums is %q, want none", got)
@@ -191,19 +191,19 @@ func TestNoCursorTellsWhatAHiddenPostIs(t *testing.T) {
 }
 
 // With one follower, it would be a private chat.
-func TestAMinorReadsAPostForFollowersOnlyFromAFriend(t *testing.T) {
-	s := withAges(t)
-	eve, _ := s.born("eve", adult)
-	kim, _ := s.born("kim", "2011-06-15")
-	d := &discussion{server: s, people: []entity.Caller{eve, kim}}
-	d.found("Paddlers")
+func TestPosts_MinorReadsFollowerPostsOnlyFromFriends(t *testing.T) {
+	s := newServerWithAges(t)
+	eve, _ := s.declareAge("eve", adult)
+	kim, _ := s.declareAge("kim", "2011-06-15")
+	d := &tribeFixture{server: s, people: []entity.Caller{eve, kim}}
+	d.createTribeWithPost("Paddlers")
 	do[*pb.SetPrivacyResponse](s, eve, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
-	post := d.postFor(eve, say("just between us"), pb.Readers_FOLLOWERS)
-	if !s.follow(kim, "eve") || d.reads(kim, post) {
+	post := d.postFor(eve, textContent("just between us"), pb.Readers_FOLLOWERS)
+	if !s.follow(kim, "eve") || d.canRead(kim, post) {
 		t.Error("a minor cannot follow, or reads it")
 	}
 	do[*pb.AskFriendResponse](s, kim, "Friends.Ask", &pb.AskFriendRequest{UserId: "eve"})
-	if do[*pb.AcceptFriendResponse](s, eve, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"}); !d.reads(kim, post) {
+	if do[*pb.AcceptFriendResponse](s, eve, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"}); !d.canRead(kim, post) {
 		t.Error("a friend does not read it")
 	}
 }

@@ -13,40 +13,40 @@ import (
 	"kith/gateway/wire"
 )
 
-// A discussion is a public tribe with one post, and the thread under it. The first person owns the tribe and has written the post.
-type discussion struct {
+// A tribeFixture is a public tribe with one post, and the thread under it. The first person owns the tribe and has written the post.
+type tribeFixture struct {
 	*server
 	people              []entity.Caller
 	tribe, post, thread uint64
 }
 
-func newDiscussion(t *testing.T, members int) *discussion {
-	d := &discussion{server: newServer(t)}
+func newTribeFixture(t *testing.T, members int) *tribeFixture {
+	d := &tribeFixture{server: newServer(t)}
 	for i := range members {
-		d.people = append(d.people, d.signUp(fmt.Sprint("person", i)))
+		d.people = append(d.people, d.SignUp(fmt.Sprint("person", i)))
 	}
-	d.found("Paddlers")
+	d.createTribeWithPost("Paddlers")
 	return d
 }
 
-func (d *discussion) found(name string) {
+func (d *tribeFixture) createTribeWithPost(name string) {
 	d.tribe = do[*pb.CreateTribeResponse](d.server, d.people[0], "Tribes.Create", &pb.CreateTribeRequest{Name: name, Visibility: pb.Conversation_PUBLIC}).ConversationId
 	do[*pb.ChangeGroupResponse](d.server, d.people[0], "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, JoinRule: pb.JoinRule_OPEN})
 	for _, p := range d.people[1:] {
-		d.enter(p, d.tribe)
+		d.Join(p, d.tribe)
 	}
-	d.publish(say("the caves are open"))
+	d.publish(textContent("the caves are open"))
 }
 
-func (d *discussion) publish(content *pb.Content) {
+func (d *tribeFixture) publish(content *pb.Content) {
 	d.post = do[*pb.SendResponse](d.server, d.people[0], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: content, Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}).Seq
 	d.thread = do[*pb.OpenThreadResponse](d.server, d.people[0], "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.post}).ConversationId
 }
 
-func TestAPageOfTheLargestPostsAndCommentsFitsIntoAFrame(t *testing.T) {
-	d := newDiscussion(t, 2)
+func TestPosts_LargestPageFitsFrame(t *testing.T) {
+	d := newTribeFixture(t, 2)
 	marks := slices.Repeat([]*pb.TextEntity{{Type: "link", Length: 1, Value: strings.Repeat("x", 180)}}, 100)
-	comment := say(strings.Repeat(`"`, 1000))
+	comment := textContent(strings.Repeat(`"`, 1000))
 	comment.GetText().Entities = marks
 	for range 5 {
 		d.publish(&pb.Content{Type: &pb.Content_Post{Post: &pb.Post{Text: &pb.Text{Text: strings.Repeat(`"`, 5000), Entities: marks}}}})
@@ -61,9 +61,9 @@ func TestAPageOfTheLargestPostsAndCommentsFitsIntoAFrame(t *testing.T) {
 	}
 }
 
-func TestTheListsOfAPersonHaveLimits(t *testing.T) {
+func TestPosts_UserListsAreLimited(t *testing.T) {
 	s := newServer(t)
-	ann := s.signUp("ann")
+	ann := s.SignUp("ann")
 	for seq := uint64(1); seq <= 500; seq++ {
 		do[*pb.NoteBrowsedResponse](s, ann, "Browsing.Note", &pb.NoteBrowsedRequest{ConversationId: 7, Seq: seq})
 		do[*pb.SetFavouriteResponse](s, ann, "Favourites.Set", &pb.SetFavouriteRequest{ConversationId: 7, Seq: seq, On: true})
@@ -71,17 +71,17 @@ func TestTheListsOfAPersonHaveLimits(t *testing.T) {
 	if all := do[*pb.ListBrowsedResponse](s, ann, "Browsing.List", &pb.ListBrowsedRequest{}).Records; len(all) != 300 || all[0].Seq != 500 {
 		t.Errorf("there are %d records from %v on, want the latest 300", len(all), all[0])
 	}
-	if _, refused := s.try(ann, "Favourites.Set", &pb.SetFavouriteRequest{ConversationId: 8, Seq: 1, On: true}); refused == nil || refused.Code != entity.TooLarge {
+	if _, refused := s.Try(ann, "Favourites.Set", &pb.SetFavouriteRequest{ConversationId: 8, Seq: 1, On: true}); refused == nil || refused.Code != entity.TooLarge {
 		t.Errorf("one more favourite: %v, want too_large", refused)
 	}
 }
 
-func TestAPostThatWasEditedAfterAReportCanBeReportedAgain(t *testing.T) {
-	d := newDiscussion(t, 3)
-	seq := d.send(d.people[1], d.tribe, "harmless")
+func TestPosts_EditedPostCanBeReportedAgain(t *testing.T) {
+	d := newTribeFixture(t, 3)
+	seq := d.Send(d.people[1], d.tribe, "harmless")
 	report := &pb.SendReportRequest{ConversationId: d.tribe, Seq: seq, Reason: 1}
 	do[*pb.SendReportResponse](d.server, d.people[2], "Reports.Send", report)
-	do[*pb.EditResponse](d.server, d.people[1], "Messages.Edit", &pb.EditRequest{ConversationId: d.tribe, Seq: seq, Content: say("abuse")})
+	do[*pb.EditResponse](d.server, d.people[1], "Messages.Edit", &pb.EditRequest{ConversationId: d.tribe, Seq: seq, Content: textContent("abuse")})
 	do[*pb.SendReportResponse](d.server, d.people[2], "Reports.Send", report)
 	do[*pb.LeaveResponse](d.server, d.people[1], "Groups.Leave", &pb.LeaveRequest{ConversationId: d.tribe})
 	do[*pb.SendReportResponse](d.server, d.people[2], "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, UserId: d.people[1].User, Reason: 1})
@@ -91,15 +91,15 @@ func TestAPostThatWasEditedAfterAReportCanBeReportedAgain(t *testing.T) {
 	}
 }
 
-func TestAForwardedAnswerKeepsItsLabelsAsAPostACommentAndAHit(t *testing.T) {
-	p := newPocket(t)
-	p.hire("dev")
-	tribe, post, thread := p.discussion()
-	talk := p.run("ann", "Directs.Open", "user_id: %q", assistant).(*pb.OpenDirectResponse).ConversationId
-	p.answer(talk, p.say("ann", talk, "well?"), "certainly", pb.Generated_COMPLETE)
-	history := p.run("ann", "Messages.History", "conversation_id: %d", talk).(*pb.HistoryResponse).Events
+func TestPosts_ForwardedAnswerKeepsLabels(t *testing.T) {
+	p := newPushFixture(t)
+	p.enableAssistant("dev")
+	tribe, post, thread := p.createMutedThread()
+	conversationID := p.run("ann", "Directs.Open", "user_id: %q", assistant).(*pb.OpenDirectResponse).ConversationId
+	p.writeAnswer(conversationID, p.say("ann", conversationID, "well?"), "certainly", pb.Generated_COMPLETE)
+	history := p.run("ann", "Messages.History", "conversation_id: %d", conversationID).(*pb.HistoryResponse).Events
 	for _, to := range []uint64{tribe, thread} {
-		p.forwardTo(caller(1, "ann"), talk, to, slices.MaxFunc(history, func(a, b *pb.Event) int { return cmp.Compare(a.Seq, b.Seq) }).Seq)
+		p.forwardTo(caller(1, "ann"), conversationID, to, slices.MaxFunc(history, func(a, b *pb.Event) int { return cmp.Compare(a.Seq, b.Seq) }).Seq)
 	}
 	shown := p.run("bob", "Posts.List", "conversation_id: %d", tribe).(*pb.ListPostsResponse).Posts[0]
 	comment := p.run("bob", "Comments.List", "conversation_id: %d seq: %d", tribe, post).(*pb.ListCommentsResponse).Comments[0]
@@ -109,7 +109,7 @@ func TestAForwardedAnswerKeepsItsLabelsAsAPostACommentAndAHit(t *testing.T) {
 	}
 }
 
-func TestARunOfHiddenPostsIsPassedInPages(t *testing.T) {
+func TestPosts_HiddenPostsAreSkippedInPages(t *testing.T) {
 	s := newServer(t)
 	eve, bob := caller(1, "eve"), caller(1, "bob")
 	tribe := do[*pb.CreateTribeResponse](s, eve, "Tribes.Create", &pb.CreateTribeRequest{RequestId: "1", Name: "Walks", Visibility: pb.Conversation_PUBLIC}).ConversationId
@@ -117,10 +117,10 @@ func TestARunOfHiddenPostsIsPassedInPages(t *testing.T) {
 	for range 6000 {
 		do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: pb.TextContent("mine"), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}})
 	}
-	last, at := s.send(eve, tribe, "for all"), uint64(0)
+	last, at := s.Send(eve, tribe, "for all"), uint64(0)
 	pol, _ := policy.Profile("dev")
 	for more := true; more; {
-		page := s.reg.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &pol, at, 64)
+		page := s.Registry.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &pol, at, 64)
 		if page.Err != nil || page.Through > at+500 {
 			t.Errorf("the page after %d reaches %d (%v)", at, page.Through, page.Err)
 		}
@@ -130,7 +130,7 @@ func TestARunOfHiddenPostsIsPassedInPages(t *testing.T) {
 		t.Errorf("the recovery ends at %d, want %d", at, last)
 	}
 	do[*pb.EditResponse](s, eve, "Messages.Edit", &pb.EditRequest{ConversationId: tribe, Seq: last - 1, Content: pb.TextContent("still mine")})
-	if page := s.reg.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &pol, last, 64); page.Hidden != 1 {
+	if page := s.Registry.Replay(s.Rows(), entity.Conversation(1, tribe), bob, &pol, last, 64); page.Hidden != 1 {
 		t.Errorf("the edit of a hidden post counts as %d", page.Hidden)
 	}
 	if page := do[*pb.HistoryResponse](s, bob, "Messages.History", &pb.HistoryRequest{ConversationId: tribe, Where: &pb.HistoryRequest_At{At: 1}}); !page.MoreAfter {
@@ -138,11 +138,11 @@ func TestARunOfHiddenPostsIsPassedInPages(t *testing.T) {
 	}
 }
 
-func TestAListOfPostsPassesALongRunThatIsNotForItsReader(t *testing.T) {
-	d := newDiscussion(t, 4)
+func TestPosts_ListSkipsLongHiddenRange(t *testing.T) {
+	d := newTribeFixture(t, 4)
 	posts := func(n int, readers *pb.Readers) {
 		for range n {
-			do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: say("noise"), Readers: readers})
+			do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: textContent("noise"), Readers: readers})
 		}
 	}
 	chosen := func(who entity.Caller) *pb.Readers {
@@ -152,7 +152,7 @@ func TestAListOfPostsPassesALongRunThatIsNotForItsReader(t *testing.T) {
 	posts(1, chosen(d.people[2]))
 	posts(250, chosen(d.people[3]))
 	posts(1, nil)
-	do[*pb.RevokeResponse](d.server, d.people[1], "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: d.send(d.people[1], d.tribe, "gone")})
+	do[*pb.RevokeResponse](d.server, d.people[1], "Messages.Revoke", &pb.RevokeRequest{ConversationId: d.tribe, Seq: d.Send(d.people[1], d.tribe, "gone")})
 	posts(250, &pb.Readers{Kind: pb.Readers_ONLY_ME})
 	var got []int
 	for req := (&pb.ListPostsRequest{ConversationId: d.tribe}); len(got) == 0 || req.Cursor != ""; {

@@ -11,41 +11,41 @@ import (
 	"kith/actors/pb"
 )
 
-func TestWhoHasBlockedCanStillRevokeAndProtect(t *testing.T) {
+func TestPrivacy_BlockerCanStillRevokeAndProtect(t *testing.T) {
 	s := newServer(t)
-	alice, bob := s.signUp("alice"), s.signUp("bob")
-	ab := s.openDirect(alice, bob)
-	seq := s.send(alice, ab, "tulips")
-	s.block(alice, bob)
-	_, token, _ := s.syncs(bob, "", &pb.SyncRequest{})
+	alice, bob := s.SignUp("alice"), s.SignUp("bob")
+	ab := s.OpenDirect(alice, bob)
+	seq := s.Send(alice, ab, "tulips")
+	s.Block(alice, bob)
+	_, token, _ := s.syncAll(bob, "", &pb.SyncRequest{})
 	do[*pb.RevokeResponse](s, alice, "Messages.Revoke", &pb.RevokeRequest{ConversationId: ab, Seq: seq})
 	do[*pb.SetProtectedResponse](s, alice, "Modes.SetProtected", &pb.SetProtectedRequest{ConversationId: ab, On: true})
-	got, _, _ := s.syncs(bob, token, &pb.SyncRequest{})
-	if events := got[0].Events; s.rowsWith("tulips") != 0 || len(events) != 2 || events[0].By != "alice" || events[1].By != "alice" {
+	got, _, _ := s.syncAll(bob, token, &pb.SyncRequest{})
+	if events := got[0].Events; s.CountRowsWith("tulips") != 0 || len(events) != 2 || events[0].By != "alice" || events[1].By != "alice" {
 		t.Errorf("bob gets %v, want two events by alice, as without a block", events)
 	}
 }
 
-func TestDevicesLearnWhatIsDeletedBehindABlock(t *testing.T) {
+func TestPrivacy_DeletionsSyncDespiteBlock(t *testing.T) {
 	s := newServer(t)
-	alice, bob := s.signUp("alice"), s.signUp("bob")
-	ab := s.openDirect(alice, bob)
-	before := s.send(bob, ab, "tulips")
-	s.block(alice, bob)
-	for _, seq := range []uint64{s.send(bob, ab, "unheard"), before} {
-		_, token, _ := s.syncs(alice, "", &pb.SyncRequest{})
+	alice, bob := s.SignUp("alice"), s.SignUp("bob")
+	ab := s.OpenDirect(alice, bob)
+	before := s.Send(bob, ab, "tulips")
+	s.Block(alice, bob)
+	for _, seq := range []uint64{s.Send(bob, ab, "unheard"), before} {
+		_, token, _ := s.syncAll(alice, "", &pb.SyncRequest{})
 		do[*pb.RevokeResponse](s, bob, "Messages.Revoke", &pb.RevokeRequest{ConversationId: ab, Seq: seq})
-		if got, _, _ := s.syncs(alice, token, &pb.SyncRequest{}); (len(got) == 1 && got[0].Reset_) != (seq == before) {
+		if got, _, _ := s.syncAll(alice, token, &pb.SyncRequest{}); (len(got) == 1 && got[0].Reset_) != (seq == before) {
 			t.Errorf("after message %d was revoked alice gets %v, want a reset only for message %d", seq, got, before)
 		}
 	}
 }
 
-func TestInAGroupABlockedPersonNeitherMentionsNorSeesWhoReads(t *testing.T) {
+func TestPrivacy_BlockStopsMentionsAndReceiptsInGroup(t *testing.T) {
 	s := newServer(t)
-	team, all := s.joined(3)
-	s.block(all[1], all[0])
-	text := say("@@")
+	team, all := s.createGroupOfSize(3)
+	s.Block(all[1], all[0])
+	text := textContent("@@")
 	for i, who := range all[1:] {
 		text.GetText().Entities = append(text.GetText().Entities, &pb.TextEntity{Type: "mention", Offset: uint32(i), Length: 1, Value: who.User})
 	}
@@ -61,24 +61,24 @@ func TestInAGroupABlockedPersonNeitherMentionsNorSeesWhoReads(t *testing.T) {
 	}
 }
 
-func TestJoiningAGroupOpensNoDeclinedConversation(t *testing.T) {
+func TestPrivacy_JoiningGroupReopensNoDeclinedChat(t *testing.T) {
 	s := newServer(t)
-	alice, eve := s.signUp("alice"), s.signUp("eve")
-	team := s.openGroup(alice)
+	alice, eve := s.SignUp("alice"), s.SignUp("eve")
+	team := s.CreateGroup(alice)
 	ae := do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "alice"}).ConversationId
 	do[*pb.DeclineDirectResponse](s, alice, "Directs.Decline", &pb.DeclineDirectRequest{ConversationId: ae})
-	s.enter(eve, team)
+	s.Join(eve, team)
 	do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "alice", ConversationId: team})
 	if got := s.dialogs(alice); len(got) != 1 {
 		t.Errorf("alice has %v, want only the group", got)
 	}
 }
 
-func TestWhoHasBlockedKeepsWhatTheyHadWhenTheOtherClears(t *testing.T) {
+func TestPrivacy_BlockerKeepsHistoryWhenPeerClears(t *testing.T) {
 	s := newServer(t)
-	s.with(clearing)
+	s.with(clearingPolicy)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
-	ab := s.openDirect(alice, bob)
+	ab := s.OpenDirect(alice, bob)
 	seq := do[*pb.CreatePollResponse](s, alice, "Polls.Create", &pb.CreatePollRequest{ConversationId: ab, Question: "where?", Options: []string{"here"}}).Seq
 	do[*pb.ReactResponse](s, bob, "Reactions.React", &pb.ReactRequest{ConversationId: ab, Seq: seq, Emoji: []string{"🔪"}})
 	do[*pb.BlockResponse](s, alice, "Privacy.Block", &pb.BlockRequest{UserId: "bob"})
@@ -90,19 +90,19 @@ func TestWhoHasBlockedKeepsWhatTheyHadWhenTheOtherClears(t *testing.T) {
 	}
 }
 
-func TestWhatABlockedPersonWritesDoesNotChangeTheDialog(t *testing.T) {
+func TestPrivacy_BlockedMessageLeavesDialogUnchanged(t *testing.T) {
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
-	ab := s.openDirect(alice, bob)
+	ab := s.OpenDirect(alice, bob)
 	dialog := func() *pb.DialogItem {
 		return do[*pb.ListDialogsResponse](s, alice, "Dialogs.List", &pb.ListDialogsRequest{}).Dialogs[0]
 	}
-	s.after(time.Hour)
-	s.send(bob, ab, "hello")
+	s.WaitAndSettle(time.Hour)
+	s.Send(bob, ab, "hello")
 	want := dialog()
 	do[*pb.BlockResponse](s, alice, "Privacy.Block", &pb.BlockRequest{UserId: "bob"})
 	for range 100 {
-		s.send(bob, ab, "hello?")
+		s.Send(bob, ab, "hello?")
 	}
 	do[*pb.UnblockResponse](s, alice, "Privacy.Unblock", &pb.UnblockRequest{UserId: "bob"})
 	do[*pb.ReactResponse](s, alice, "Reactions.React", &pb.ReactRequest{ConversationId: ab, Seq: 2, Emoji: []string{"👍"}})
@@ -111,95 +111,95 @@ func TestWhatABlockedPersonWritesDoesNotChangeTheDialog(t *testing.T) {
 	}
 }
 
-func TestWhoHasBlockedLearnsThatMessagesHaveExpired(t *testing.T) {
+func TestPrivacy_BlockerLearnsOfExpiry(t *testing.T) {
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
-	ab := s.openDirect(alice, bob)
+	ab := s.OpenDirect(alice, bob)
 	do[*pb.SetAutoDeleteResponse](s, alice, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: ab, Seconds: 600})
-	s.send(bob, ab, "tulips")
+	s.Send(bob, ab, "tulips")
 	do[*pb.BlockResponse](s, alice, "Privacy.Block", &pb.BlockRequest{UserId: "bob"})
 	token := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{}).Token
-	s.after(time.Hour)
+	s.WaitAndSettle(time.Hour)
 	if got := do[*pb.SyncResponse](s, alice, "Dialogs.Sync", &pb.SyncRequest{Token: token}); len(got.Dialogs) == 0 {
 		t.Errorf("the sync is empty while the history is %q, want the expiry or a reset", s.texts(alice, ab))
 	}
 }
 
-func TestABlockedPersonCannotProtectWhatTheyHaveWritten(t *testing.T) {
+func TestPrivacy_BlockedUserCannotProtectMessages(t *testing.T) {
 	for _, before := range []bool{true, false} {
 		s := newServer(t)
-		ann, eve := s.signUp("ann"), s.signUp("eve")
-		chat := s.openDirect(ann, eve)
-		threat, protect := s.send(eve, chat, "a threat"), &pb.SetProtectedRequest{ConversationId: chat, On: true}
+		ann, eve := s.SignUp("ann"), s.SignUp("eve")
+		chat := s.OpenDirect(ann, eve)
+		threat, protect := s.Send(eve, chat, "a threat"), &pb.SetProtectedRequest{ConversationId: chat, On: true}
 		if before {
 			do[*pb.SetProtectedResponse](s, eve, "Modes.SetProtected", protect)
 		}
-		s.block(ann, eve)
+		s.Block(ann, eve)
 		do[*pb.SetProtectedResponse](s, eve, "Modes.SetProtected", protect)
-		_, refused := s.try(ann, "Messages.Forward", &pb.ForwardRequest{ConversationId: chat, Seqs: []uint64{threat}, ToConversationId: s.openGroup(ann)})
+		_, refused := s.Try(ann, "Messages.Forward", &pb.ForwardRequest{ConversationId: chat, Seqs: []uint64{threat}, ToConversationId: s.CreateGroup(ann)})
 		if refused != nil != before {
 			t.Errorf("it was protected before the block: %v; forwarding: %v", before, refused)
 		}
 	}
 }
 
-func TestABlockedPersonMakesNobodyTheFaceOfTheirChannel(t *testing.T) {
+func TestPrivacy_BlockedUserCannotHandChannelToBlocker(t *testing.T) {
 	s := newServer(t)
-	ann, eve := s.signUp("ann"), s.signUp("eve")
+	ann, eve := s.SignUp("ann"), s.SignUp("eve")
 	channel := do[*pb.CreateChannelResponse](s, eve, "Channels.Create", &pb.CreateChannelRequest{Name: "hate", Public: true}).ConversationId
-	s.enter(ann, channel)
-	s.block(ann, eve)
-	if _, refused := s.try(eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: channel, UserId: "ann", Role: pb.Role_OWNER}); refused == nil {
+	s.Join(ann, channel)
+	s.Block(ann, eve)
+	if _, refused := s.Try(eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: channel, UserId: "ann", Role: pb.Role_OWNER}); refused == nil {
 		t.Error("ann is its owner")
 	}
 }
 
-func TestABlockMakesNobodySeemToHaveBeenHere(t *testing.T) {
+func TestPrivacy_BlockDoesNotUpdateLastSeen(t *testing.T) {
 	s := newServer(t)
-	ann, eve, other := s.signUp("ann"), s.signUp("eve"), s.signUp("other")
-	s.block(ann, eve)
+	ann, eve, other := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("other")
+	s.Block(ann, eve)
 	if blocked, stranger := s.card(eve, ann, 0).Presence, s.card(other, ann, 0).Presence; blocked.Roughly != stranger.Roughly {
 		t.Errorf("the blocked person sees %v, a stranger %v", blocked, stranger)
 	}
 }
 
-func TestADeletedChatDoesNotComeBackWithAnUnblock(t *testing.T) {
+func TestPrivacy_UnblockDoesNotRestoreDeletedChat(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
-	ab := s.openDirect(ann, bob)
-	do[*pb.MarkReadResponse](s, ann, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: ab, Seq: s.send(bob, ab, "tulips")})
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	ab := s.OpenDirect(ann, bob)
+	do[*pb.MarkReadResponse](s, ann, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: ab, Seq: s.Send(bob, ab, "tulips")})
 	has := func(c entity.Caller, text string) bool {
-		history, _ := s.try(c, "Messages.History", &pb.HistoryRequest{ConversationId: ab})
+		history, _ := s.Try(c, "Messages.History", &pb.HistoryRequest{ConversationId: ab})
 		return strings.Contains(fmt.Sprint(history, s.dialogs(c)), text)
 	}
-	s.block(ann, bob)
+	s.Block(ann, bob)
 	before := fmt.Sprint(s.dialogs(bob))
-	_, token, _ := s.syncs(ann, "", &pb.SyncRequest{})
+	_, token, _ := s.syncAll(ann, "", &pb.SyncRequest{})
 	do[*pb.DeclineDirectResponse](s, ann, "Directs.Decline", &pb.DeclineDirectRequest{ConversationId: ab})
 	if has(ann, "tulips") {
 		t.Error("ann can read what she has deleted")
 	}
 	do[*pb.UnblockResponse](s, ann, "Privacy.Unblock", &pb.UnblockRequest{UserId: "bob"})
-	if got, _, _ := s.syncs(ann, token, &pb.SyncRequest{}); len(got) != 1 || !got[0].Reset_ {
+	if got, _, _ := s.syncAll(ann, token, &pb.SyncRequest{}); len(got) != 1 || !got[0].Reset_ {
 		t.Errorf("a device of ann's that was offline gets %v, want a reset", got)
 	}
 	if after := fmt.Sprint(s.dialogs(bob)); after != before {
 		t.Errorf("bob has %s, want %s as before", after, before)
 	}
-	if s.send(bob, ab, "roses"); has(ann, "tulips") || !has(ann, "roses") || !has(bob, "tulips") {
+	if s.Send(bob, ab, "roses"); has(ann, "tulips") || !has(ann, "roses") || !has(bob, "tulips") {
 		t.Errorf("ann has the old message: %v, the new one: %v; bob has the old one: %v", has(ann, "tulips"), has(ann, "roses"), has(bob, "tulips"))
 	}
 }
 
-func TestABlockKeepsNoCopyAliveWhenTheOtherClears(t *testing.T) {
+func TestPrivacy_BlockKeepsNoCopyWhenPeerClears(t *testing.T) {
 	s := newServer(t)
-	s.with(clearing)
-	ann, mal := s.signUp("ann"), s.signUp("mal")
-	chat, group := s.openDirect(ann, mal), s.openGroup(mal)
-	s.send(mal, chat, "hello")
-	secret := s.send(ann, chat, "my secret")
+	s.with(clearingPolicy)
+	ann, mal := s.SignUp("ann"), s.SignUp("mal")
+	chat, group := s.OpenDirect(ann, mal), s.CreateGroup(mal)
+	s.Send(mal, chat, "hello")
+	secret := s.Send(ann, chat, "my secret")
 	s.forwardTo(mal, chat, group, secret)
-	s.block(mal, ann)
+	s.Block(mal, ann)
 	do[*pb.ClearDirectResponse](s, ann, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: chat})
 	if slices.Contains(s.texts(mal, group), "my secret") {
 		t.Error("the copy stays")
@@ -207,47 +207,47 @@ func TestABlockKeepsNoCopyAliveWhenTheOtherClears(t *testing.T) {
 	if !slices.Contains(s.texts(mal, chat), "my secret") {
 		t.Error("mal has lost what he had before the block")
 	}
-	if s.forwards(mal, chat, secret) {
+	if s.canForward(mal, chat, secret) {
 		t.Error("mal makes a copy that ann cannot revoke")
 	}
 	do[*pb.UnblockResponse](s, mal, "Privacy.Unblock", &pb.UnblockRequest{UserId: "ann"})
-	if !s.forwards(mal, chat, s.send(ann, chat, "again")) {
+	if !s.canForward(mal, chat, s.Send(ann, chat, "again")) {
 		t.Error("a later message cannot be forwarded")
 	}
 }
 
-func TestASyncDoesNotShowThatTheOtherPersonHasDeletedAMessageForThemselves(t *testing.T) {
+func TestPrivacy_SyncHidesPeersLocalDeletion(t *testing.T) {
 	for _, blocks := range []bool{false, true} {
 		s := newServer(t)
 		ann, bob := caller(1, "ann"), caller(1, "bob")
-		chat := s.openDirect(ann, bob)
-		s.send(bob, chat, "one")
-		seq := s.send(ann, chat, "two")
+		chat := s.OpenDirect(ann, bob)
+		s.Send(bob, chat, "one")
+		seq := s.Send(ann, chat, "two")
 		if blocks {
-			s.block(bob, ann)
+			s.Block(bob, ann)
 		}
-		_, hers, _ := s.syncs(ann, "", &pb.SyncRequest{})
-		_, his, _ := s.syncs(bob, "", &pb.SyncRequest{})
+		_, hers, _ := s.syncAll(ann, "", &pb.SyncRequest{})
+		_, his, _ := s.syncAll(bob, "", &pb.SyncRequest{})
 		do[*pb.DeleteResponse](s, bob, "Messages.Delete", &pb.DeleteRequest{ConversationId: chat, Seqs: []uint64{seq}})
-		if got, _, _ := s.syncs(ann, hers, &pb.SyncRequest{}); len(got) > 0 {
+		if got, _, _ := s.syncAll(ann, hers, &pb.SyncRequest{}); len(got) > 0 {
 			t.Errorf("with a block = %v, ann gets %v, want nothing", blocks, got)
 		}
-		if got, _, _ := s.syncs(bob, his, &pb.SyncRequest{}); len(got) != 1 || !slices.Equal(got[0].Hidden, []uint64{seq}) {
+		if got, _, _ := s.syncAll(bob, his, &pb.SyncRequest{}); len(got) != 1 || !slices.Equal(got[0].Hidden, []uint64{seq}) {
 			t.Errorf("with a block = %v, bob gets %v, want what he has deleted", blocks, got)
 		}
 	}
 }
 
-func TestAMentionDoesNotTellWhetherAStrangerIsAMinorOrHasBlocked(t *testing.T) {
+func TestPrivacy_MentionRevealsNeitherAgeNorBlock(t *testing.T) {
 	s := newServer(t)
-	eve, adult, minor, blocker := s.signUp("eve"), s.signUp("ann"), s.signUp("mia"), s.signUp("bob")
-	s.turnsOutAMinor(minor)
-	s.block(blocker, eve)
+	eve, adult, minor, blocker := s.SignUp("eve"), s.SignUp("ann"), s.SignUp("mia"), s.SignUp("bob")
+	s.correctToMinor(minor)
+	s.Block(blocker, eve)
 	alone := do[*pb.CreateGroupResponse](s, eve, "Groups.Create", &pb.CreateGroupRequest{Name: "notes"}).ConversationId
 	for _, c := range []entity.Caller{adult, minor, blocker} {
 		do[*pb.ChangeProfileResponse](s, c, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: &c.User})
-		seq := do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: alone, Content: mentioning(c.User)}).Seq
-		if got := serverCalls[*pb.OriginalResponse](s, eve, &pb.OriginalRequest{ConversationId: alone, Seq: seq}).Text; got != "@somebody" {
+		seq := do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: alone, Content: mentionOf(c.User)}).Seq
+		if got := doAsServer[*pb.OriginalResponse](s, eve, &pb.OriginalRequest{ConversationId: alone, Seq: seq}).Text; got != "@somebody" {
 			t.Errorf("a mention of %s leaves as %q, want the same for all strangers", c.User, got)
 		}
 	}

@@ -13,30 +13,30 @@ import (
 
 // What somebody can do to a person who does not want it.
 
-func TestNobodyBecomesAcquaintedByOpeningAChat(t *testing.T) {
+func TestPrivacy_OpeningChatMakesNoAcquaintance(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
-	group := s.openGroup(ann)
-	s.enter(bob, group)
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	group := s.CreateGroup(ann)
+	s.Join(bob, group)
 	chat := do[*pb.OpenDirectResponse](s, bob, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann", ConversationId: group}).ConversationId
 	do[*pb.RemoveResponse](s, ann, "Groups.Remove", &pb.RemoveRequest{ConversationId: group, UserId: "bob"})
-	s.send(bob, chat, "hello")
-	s.block(ann, bob)
+	s.Send(bob, chat, "hello")
+	s.Block(ann, bob)
 	do[*pb.UnblockResponse](s, ann, "Privacy.Unblock", &pb.UnblockRequest{UserId: "bob"})
-	if s.card(bob, ann, chat).MayInvite || len(s.invite(bob, s.club(bob), "ann").UserIds) > 0 {
+	if s.card(bob, ann, chat).MayInvite || len(s.invite(bob, s.createClosedGroup(bob), "ann").UserIds) > 0 {
 		t.Error("bob is acquainted with ann, who has never answered")
 	}
-	s.send(ann, chat, "hello")
+	s.Send(ann, chat, "hello")
 	if !s.card(bob, ann, 0).MayInvite {
 		t.Error("they are not acquainted, although both have written")
 	}
 }
 
-func TestSomebodyWritesToFewStrangersEachDay(t *testing.T) {
+func TestPrivacy_MessagesToStrangersHaveDailyQuota(t *testing.T) {
 	s := newServer(t)
-	bob := s.signUp("bob")
+	bob := s.SignUp("bob")
 	opens := func(id string) bool {
-		_, refused := s.try(bob, "Directs.Open", &pb.OpenDirectRequest{UserId: id})
+		_, refused := s.Try(bob, "Directs.Open", &pb.OpenDirectRequest{UserId: id})
 		return refused == nil
 	}
 	for i := range 51 {
@@ -44,149 +44,149 @@ func TestSomebodyWritesToFewStrangersEachDay(t *testing.T) {
 			t.Fatalf("request %d of 50 has the wrong result", i+1)
 		}
 	}
-	do[*pb.SaveContactResponse](s, s.signUp("ann"), "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Bob"})
+	do[*pb.SaveContactResponse](s, s.SignUp("ann"), "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Bob"})
 	if !opens("stranger0") || !opens("ann") {
 		t.Error("bob cannot open a chat that exists, or that is no request")
 	}
-	if s.after(time.Hour); !opens("stranger50") {
+	if s.WaitAndSettle(time.Hour); !opens("stranger50") {
 		t.Error("the limit does not pass")
 	}
 }
 
-func TestRequestsToFollowAndToWriteShareOneRation(t *testing.T) {
+func TestPrivacy_FollowAndMessageRequestsShareQuota(t *testing.T) {
 	s := newServer(t)
-	s.limit("max_requests_per_day", 3)
-	eve, star, blocker := s.signUp("eve"), s.signUp("star"), s.signUp("blocker")
+	s.SetLimit("max_requests_per_day", 3)
+	eve, star, blocker := s.SignUp("eve"), s.SignUp("star"), s.SignUp("blocker")
 	do[*pb.SetPrivacyResponse](s, star, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
-	s.block(blocker, eve)
-	s.signUp("ann")
-	s.signUp("bob")
+	s.Block(blocker, eve)
+	s.SignUp("ann")
+	s.SignUp("bob")
 	do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"})
 	for _, id := range []string{"ann", "ann", "blocker", "ann", "star"} { // Neither a repeat nor an open page is a request.
 		s.follow(eve, id)
 	}
-	_, follows := s.try(eve, "Pages.Follow", &pb.FollowRequest{UserId: "bob"})
-	_, writes := s.try(eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"})
+	_, follows := s.Try(eve, "Pages.Follow", &pb.FollowRequest{UserId: "bob"})
+	_, writes := s.Try(eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"})
 	if follows == nil || writes == nil {
 		t.Errorf("a fourth request gets %v and %v, want two refusals", follows, writes)
 	}
-	s.after(24 * time.Hour)
+	s.WaitAndSettle(24 * time.Hour)
 	s.follow(eve, "bob")
 }
 
-func TestARequestIsListedOnlyWhenItHasAMessage(t *testing.T) {
+func TestPrivacy_EmptyRequestIsNotListed(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	chat := do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
 	for want := range 2 {
 		if got := do[*pb.ListDialogsResponse](s, bob, "Dialogs.List", &pb.ListDialogsRequest{Requests: true}).Dialogs; len(got) != want {
 			t.Errorf("bob has %d requests after %d messages", len(got), want)
 		}
-		s.send(ann, chat, "hello")
+		s.Send(ann, chat, "hello")
 	}
 }
 
-func TestAGroupToWhichSomebodyWasAddedCountsWhenTheyWrite(t *testing.T) {
+func TestPrivacy_AddedMemberIsAcquaintedAfterWriting(t *testing.T) {
 	s := newServer(t)
-	ann, bob, helper := s.signUp("ann"), s.signUp("bob"), s.signUp("helper")
-	s.openDirect(ann, bob)
-	s.openDirect(helper, bob)
-	group := s.club(bob, "ann", "helper")
-	s.send(helper, group, "hello")
+	ann, bob, helper := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("helper")
+	s.OpenDirect(ann, bob)
+	s.OpenDirect(helper, bob)
+	group := s.createClosedGroup(bob, "ann", "helper")
+	s.Send(helper, group, "hello")
 	looks := func() bool {
 		return do[*pb.LookResponse](s, ann, "People.Look", &pb.LookRequest{UserId: "helper", ConversationId: group}).Person.MayInvite
 	}
-	all := do[*pb.InviteAllResponse](s, helper, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: s.club(helper), Via: group})
+	all := do[*pb.InviteAllResponse](s, helper, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: s.createClosedGroup(helper), Via: group})
 	if s.card(helper, ann, group).MayInvite || looks() || slices.Contains(all.UserIds, "ann") {
 		t.Errorf("a stranger is acquainted with ann because bob has added both: %v", all)
 	}
-	if s.send(ann, group, "hello"); !s.card(helper, ann, group).MayInvite || !looks() {
+	if s.Send(ann, group, "hello"); !s.card(helper, ann, group).MayInvite || !looks() {
 		t.Error("they are not acquainted, although ann has written there")
 	}
 }
 
-func TestDeletingOrPinningAStrangersMessageAcceptsNoRequest(t *testing.T) {
+func TestPrivacy_DeletingOrPinningAcceptsNoRequest(t *testing.T) {
 	s := newServer(t)
 	pol, _ := policy.Profile("chatters")
 	s.Policy(pol)
-	ann, eve := s.signUp("ann"), s.signUp("eve")
+	ann, eve := s.SignUp("ann"), s.SignUp("eve")
 	chat := do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"}).ConversationId
-	seq := s.send(eve, chat, "an insult")
-	s.try(ann, "Pins.Pin", &pb.PinRequest{ConversationId: chat, Seq: seq})
-	s.try(ann, "Messages.Revoke", &pb.RevokeRequest{ConversationId: chat, Seq: seq})
+	seq := s.Send(eve, chat, "an insult")
+	s.Try(ann, "Pins.Pin", &pb.PinRequest{ConversationId: chat, Seq: seq})
+	s.Try(ann, "Messages.Revoke", &pb.RevokeRequest{ConversationId: chat, Seq: seq})
 	if s.card(eve, ann, 0).MayWrite {
 		t.Error("the request is accepted")
 	}
 }
 
-func TestASecondAccountMakesNobodyTheFaceOfAChannel(t *testing.T) {
+func TestPrivacy_SecondAccountCannotHandOverChannel(t *testing.T) {
 	s := newServer(t)
-	ann, eve, second := s.signUp("ann"), s.signUp("eve"), s.signUp("second")
-	s.openDirect(ann, eve)
+	ann, eve, second := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("second")
+	s.OpenDirect(ann, eve)
 	channel := do[*pb.CreateChannelResponse](s, eve, "Channels.Create", &pb.CreateChannelRequest{Name: "hate", Public: true}).ConversationId
 	s.invite(eve, channel, "ann")
-	s.enter(second, channel)
-	s.block(ann, eve)
+	s.Join(second, channel)
+	s.Block(ann, eve)
 	do[*pb.SetRoleResponse](s, eve, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: channel, UserId: "second", Role: pb.Role_OWNER})
 	appoint := &pb.SetRoleRequest{ConversationId: channel, UserId: "ann", Role: pb.Role_OWNER}
-	if _, refused := s.try(second, "Groups.SetRole", appoint); refused == nil {
+	if _, refused := s.Try(second, "Groups.SetRole", appoint); refused == nil {
 		t.Fatal("a stranger has made ann its owner")
 	}
-	s.openDirect(ann, second)
+	s.OpenDirect(ann, second)
 	do[*pb.SetRoleResponse](s, second, "Groups.SetRole", appoint)
 }
 
 func (s *server) protect(c entity.Caller, chat uint64, on bool) {
-	s.t.Helper()
+	s.T.Helper()
 	do[*pb.SetProtectedResponse](s, c, "Modes.SetProtected", &pb.SetProtectedRequest{ConversationId: chat, On: on})
 }
 
-func (s *server) forwards(c entity.Caller, chat, seq uint64) bool {
-	s.t.Helper()
-	_, refused := s.try(c, "Messages.Forward", &pb.ForwardRequest{ConversationId: chat, Seqs: []uint64{seq}, ToConversationId: s.openGroup(c)})
+func (s *server) canForward(c entity.Caller, chat, seq uint64) bool {
+	s.T.Helper()
+	_, refused := s.Try(c, "Messages.Forward", &pb.ForwardRequest{ConversationId: chat, Seqs: []uint64{seq}, ToConversationId: s.CreateGroup(c)})
 	return refused == nil
 }
 
-func TestProtectionBindsNobodyWhoHasNotAnswered(t *testing.T) {
+func TestPrivacy_ProtectionNeedsAcceptedRequest(t *testing.T) {
 	for _, rule := range []pb.Audience{pb.Audience_ACQUAINTED, pb.Audience_EVERYBODY} {
 		s := newServer(t)
-		ann, eve := s.signUp("ann"), s.signUp("eve")
+		ann, eve := s.SignUp("ann"), s.SignUp("eve")
 		do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: rule})
 		chat := do[*pb.OpenDirectResponse](s, eve, "Directs.Open", &pb.OpenDirectRequest{UserId: "ann"}).ConversationId
 		s.protect(eve, chat, true)
-		abuse := s.send(eve, chat, "abuse")
+		abuse := s.Send(eve, chat, "abuse")
 		shown := func() bool {
 			all := do[*pb.ListDialogsResponse](s, ann, "Dialogs.List", &pb.ListDialogsRequest{Requests: true}).Dialogs
 			return slices.ContainsFunc(append(all, s.dialogs(ann)...), func(d *pb.DialogItem) bool { return d.Info.GetProtected() })
 		}
-		if !s.forwards(ann, chat, abuse) || shown() {
+		if !s.canForward(ann, chat, abuse) || shown() {
 			t.Errorf("%s: it is protected for ann, who has not answered", rule)
 		}
-		if s.send(ann, chat, "hello"); s.forwards(ann, chat, abuse) || !shown() {
+		if s.Send(ann, chat, "hello"); s.canForward(ann, chat, abuse) || !shown() {
 			t.Errorf("%s: it is not protected for ann, who has answered", rule)
 		}
 	}
 }
 
-func TestAWishBehindABlockDoesNotInheritTheTimeOfAnother(t *testing.T) {
+func TestPrivacy_BlockedProtectionDoesNotInheritStartTime(t *testing.T) {
 	s := newServer(t)
-	ann, eve := s.signUp("ann"), s.signUp("eve")
-	chat := s.openDirect(ann, eve)
-	threat := s.send(eve, chat, "a threat")
+	ann, eve := s.SignUp("ann"), s.SignUp("eve")
+	chat := s.OpenDirect(ann, eve)
+	threat := s.Send(eve, chat, "a threat")
 	s.protect(ann, chat, true)
-	s.block(ann, eve)
+	s.Block(ann, eve)
 	s.protect(eve, chat, true)
-	if s.protect(ann, chat, false); !s.forwards(ann, chat, threat) {
+	if s.protect(ann, chat, false); !s.canForward(ann, chat, threat) {
 		t.Error("ann cannot forward the threat")
 	}
 }
 
-func TestOnlyASearchThatCountsAsAGuessTriesAUsername(t *testing.T) {
+func TestPrivacy_UsernameSearchCountsAsGuess(t *testing.T) {
 	s := newServer(t)
-	ann, eve := s.signUp("ann"), s.signUp("eve")
+	ann, eve := s.SignUp("ann"), s.SignUp("eve")
 	do[*pb.ClaimNameResponse](s, ann, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: "tulip_fan"})
 	do[*pb.SetPrivacyResponse](s, ann, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: pb.Audience_NOBODY})
-	s.save(eve, ann)
+	s.saveContact(eve, ann)
 	for cursor, want := range map[string]int{"": 1, "0.0.0": 0} {
 		if found := do[*pb.SearchNamesResponse](s, eve, "Search.Names", &pb.SearchNamesRequest{Words: "tulip_fan", Cursor: cursor}); len(found.People) != want {
 			t.Errorf("with the cursor %q eve finds %v", cursor, found.People)

@@ -11,18 +11,18 @@ import (
 	"kith/actors/policy"
 )
 
-func TestAnExceptionCanBeEndedAfterTheLimitWasLowered(t *testing.T) {
+func TestPrivacy_ExceptionCanEndAfterLimitIsLowered(t *testing.T) {
 	s := newServer(t)
-	alice := s.signUp("alice")
+	alice := s.SignUp("alice")
 	for i := range 5 {
 		do[*pb.ExceptPrivacyResponse](s, alice, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_PRESENCE, UserIds: []string{fmt.Sprint("friend", i)}, Rule: pb.ExceptPrivacyRequest_ALLOWED})
 	}
-	s.limit("max_privacy_exceptions", 2)
+	s.SetLimit("max_privacy_exceptions", 2)
 	do[*pb.ExceptPrivacyResponse](s, alice, "Privacy.Except", &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_PRESENCE, UserIds: []string{"friend0"}})
 }
 
-func TestAMinorIsToldWhyStrangersSeeLess(t *testing.T) {
-	s := newStreet(t)
+func TestPrivacy_ExplainsRestrictionsToMinor(t *testing.T) {
+	s := newObserverFixture(t)
 	s.act("Ages.Declare", `birth_date: "2011-06-01"`)
 	said := do[*pb.ExplainPrivacyResponse](s.server, caller(1, ann), "Privacy.Explain", &pb.ExplainPrivacyRequest{UserId: "stranger"})
 	if d := said.Decisions[0]; d.Allowed || d.Reason != pb.Reason_MINOR {
@@ -30,14 +30,14 @@ func TestAMinorIsToldWhyStrangersSeeLess(t *testing.T) {
 	}
 }
 
-func TestARuleWithTenThousandExceptionsIsNoDearerToAsk(t *testing.T) {
+func TestPrivacy_CostIsIndependentOfExceptions(t *testing.T) {
 	const most, atOnce = 10_000, 100
 	s := newServer(t)
 	pol, _ := policy.Profile("dev")
 	policy.KeyOf("max_privacy_exceptions").Set(&pol, most)
 	entity.StepReads.Set(&pol, 2000) // The least, so nothing may read all of them.
 	s.Policy(pol)
-	ann, first, other := s.signUp("ann"), s.signUp("p0"), s.signUp("other")
+	ann, first, other := s.SignUp("ann"), s.SignUp("p0"), s.SignUp("other")
 	do[*pb.ChangeProfileResponse](s, ann, "Profiles.Change", &pb.ChangeProfileRequest{FirstName: proto.String("Ann"), Bio: proto.String("gardener")})
 	req := &pb.ExceptPrivacyRequest{Act: pb.Act_SEE_BIO, Rule: pb.ExceptPrivacyRequest_REFUSED}
 	for i := range most {
@@ -47,14 +47,14 @@ func TestARuleWithTenThousandExceptionsIsNoDearerToAsk(t *testing.T) {
 		}
 	}
 	req.UserIds = []string{"other"}
-	if _, refused := s.try(ann, "Privacy.Except", req); refused == nil || refused.Code != entity.TooLarge {
+	if _, refused := s.Try(ann, "Privacy.Except", req); refused == nil || refused.Code != entity.TooLarge {
 		t.Errorf("one more: %v, want too_large", refused)
 	}
 	if excepted, usual := s.card(first, ann, 0).Bio, s.card(other, ann, 0).Bio; excepted != "" || usual == "" {
 		t.Errorf("the excepted person sees %q and another one %q, want that only the second sees the bio", excepted, usual)
 	}
 	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
-	if s.deleteAccount(ann); s.rowsWith("p9999") != 0 {
+	if s.DeleteAccount(ann); s.CountRowsWith("p9999") != 0 {
 		t.Error("exceptions have outlived their owner")
 	}
 }

@@ -10,34 +10,34 @@ import (
 
 // What is done without a name, or must be known whoever has done it, is no way to ring a phone all night.
 
-// night calls pester every five minutes for eight hours, and returns how often the phone of bob has rung.
-func (p *pocket) night(pester func(i int)) int {
-	p.rings()
+// countPushesOvernight calls pester every five minutes for eight hours, and returns how often the phone of bob has rung.
+func (p *pushFixture) countPushesOvernight(pester func(i int)) int {
+	p.deliverAll()
 	p.rung = 0
 	for i := range 96 {
 		pester(i)
-		p.after(5 * time.Minute)
-		p.rings()
+		p.WaitAndSettle(5 * time.Minute)
+		p.deliverAll()
 	}
 	return p.rung
 }
 
-func TestAChannelIsSilentToWhoHasBlockedWhoeverAddedThem(t *testing.T) {
-	p := newPocket(t)
+func TestPush_ChannelIsSilentIfAdderIsBlocked(t *testing.T) {
+	p := newPushFixture(t)
 	p.say("bob", p.direct, "hi")
 	channel := p.run("ann", "Channels.Create", `request_id: "c" name: "News"`).(*pb.CreateChannelResponse).ConversationId
 	p.run("ann", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, channel)
-	p.rings()
+	p.deliverAll()
 	p.say("ann", channel, "news")
 	p.want("before the block", "News|news")
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
-	if n := p.night(func(int) { p.say("ann", channel, "I know where you live") }); n > 0 {
+	if n := p.countPushesOvernight(func(int) { p.say("ann", channel, "I know where you live") }); n > 0 {
 		t.Errorf("it has rung %d times", n)
 	}
 }
 
-func TestAMentionWithoutAnAuthorDoesNotPassAMute(t *testing.T) {
-	p := newPocket(t)
+func TestPush_AnonymousMentionRespectsMute(t *testing.T) {
+	p := newPushFixture(t)
 	channel := p.run("ann", "Channels.Create", `request_id: "c" name: "News" public: true`).(*pb.CreateChannelResponse).ConversationId
 	p.run("bob", "Groups.Join", "conversation_id: %d", channel)
 	p.mute(channel)
@@ -45,16 +45,16 @@ func TestAMentionWithoutAnAuthorDoesNotPassAMute(t *testing.T) {
 	p.want("nobody could be blocked for it")
 }
 
-func TestPleasInManyAlbumsRingOnceInANightAndLeaveOtherNotices(t *testing.T) {
-	p := newPocket(t)
-	_, _, thread := p.discussion()
+func TestPush_RemovalRequestsPushOncePerNight(t *testing.T) {
+	p := newPushFixture(t)
+	_, _, thread := p.createMutedThread()
 	p.say("ann", thread, "@bob elsewhere")
 	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Cavers" visibility: PUBLIC`).(*pb.CreateTribeResponse).ConversationId
 	p.run("eve", "Groups.Join", "conversation_id: %d", tribe)
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 	p.mute(tribe)
-	ref := p.picture(caller(1, "eve")).GetImage().Media.Ref
-	n := p.night(func(i int) {
+	ref := p.uploadImage(caller(1, "eve")).GetImage().Media.Ref
+	n := p.countPushesOvernight(func(i int) {
 		for j := range 2 {
 			seq := p.run("eve", "Albums.Create", `conversation_id: %d title: "%d %d"`, tribe, i, j).(*pb.CreateAlbumResponse).Seq
 			p.run("eve", "Albums.Add", `conversation_id: %d seq: %d items {image {media {ref: %q}}}`, tribe, seq, ref)
@@ -66,20 +66,20 @@ func TestPleasInManyAlbumsRingOnceInANightAndLeaveOtherNotices(t *testing.T) {
 	}
 }
 
-func TestABlockedOwnerDoesNotRingByDissolvingAndRestoring(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestPush_BlockedOwnerCannotSpamByDissolving(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
-	if n := p.night(func(i int) {
+	if n := p.countPushesOvernight(func(i int) {
 		p.run("ann", []string{"Tribes.Dissolve", "Tribes.Restore"}[i%2], "conversation_id: %d", tribe)
 	}); n > 0 {
 		t.Errorf("it has rung %d times", n)
 	}
 }
 
-func TestABlockedModeratorWhoCallsOffDateAfterDateRingsOnce(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestPush_BlockedModeratorsCancellationsPushOnce(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.mute(tribe)
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 	seq := p.run("cat", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00" repetition {every: WEEK times: 12}`, tribe).(*pb.CreateGatheringResponse).Seq
@@ -87,7 +87,7 @@ func TestABlockedModeratorWhoCallsOffDateAfterDateRingsOnce(t *testing.T) {
 		p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d date: %d state: GOING", tribe, seq, date)
 	}
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
-	if n := p.night(func(i int) {
+	if n := p.countPushesOvernight(func(i int) {
 		if i%8 == 0 {
 			p.run("ann", "Gatherings.Cancel", "conversation_id: %d seq: %d date: %d", tribe, seq, 1+i/8)
 		}
@@ -96,28 +96,28 @@ func TestABlockedModeratorWhoCallsOffDateAfterDateRingsOnce(t *testing.T) {
 	}
 }
 
-func TestTheMentionsOfOnePersonDoNotSilenceThatOfAnother(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestPush_MentionsAreThrottledPerSender(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.mute(tribe)
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 	for range 3 {
 		p.revoke(tribe, p.say("ann", tribe, "@bob!"))
 	}
-	p.rings()
+	p.deliverAll()
 	p.say("cat", tribe, "@bob urgent")
 	p.want("a friend", mentioned)
 }
 
-func TestMentionsThatAreDeletedBeforeAnybodyCanBeBlockedRingFewTimes(t *testing.T) {
+func TestPush_DeletedMentionsAreLimited(t *testing.T) {
 	for name, inThread := range map[string]bool{"posts": false, "comments": true} {
-		p := newPocket(t)
-		where, _, thread := p.discussion()
+		p := newPushFixture(t)
+		where, _, thread := p.createMutedThread()
 		if inThread {
 			where = thread
 		}
 		var last uint64
-		if n := p.night(func(i int) {
+		if n := p.countPushesOvernight(func(i int) {
 			if i%14 == 0 {
 				last = p.say("ann", where, "@bob!")
 			} else if i%14 == 13 {
@@ -129,34 +129,34 @@ func TestMentionsThatAreDeletedBeforeAnybodyCanBeBlockedRingFewTimes(t *testing.
 	}
 }
 
-func TestNoPlayWithCausesRingsWithoutEnd(t *testing.T) {
-	for name, pester := range map[string]func(p *pocket, tribe, thread uint64){
-		"a mention outranks a comment again and again": func(p *pocket, _, thread uint64) {
+func TestPush_RepeatedCausesAreLimited(t *testing.T) {
+	for name, pester := range map[string]func(p *pushFixture, tribe, thread uint64){
+		"a mention outranks a comment again and again": func(p *pushFixture, _, thread uint64) {
 			mention := p.say("eve", thread, "@bob!")
-			p.rings()
+			p.deliverAll()
 			p.run("eve", "Messages.Revoke", "conversation_id: %d seq: %d", thread, mention)
 		},
-		"a second account covers the first": func(p *pocket, tribe, _ uint64) {
+		"a second account covers the first": func(p *pushFixture, tribe, _ uint64) {
 			post := p.say("ann", tribe, "@bob!")
-			p.rings()
+			p.deliverAll()
 			p.say("eve", p.run("eve", "Comments.Open", "conversation_id: %d seq: %d", tribe, post).(*pb.OpenThreadResponse).ConversationId, "@bob!")
 			p.revoke(tribe, post)
 		},
 	} {
-		p := newPocket(t)
-		tribe, _, thread := p.discussion()
+		p := newPushFixture(t)
+		tribe, _, thread := p.createMutedThread()
 		p.run("eve", "Groups.Join", "conversation_id: %d", tribe)
 		p.say("ann", thread, "nice")
-		if n := p.night(func(int) { pester(p, tribe, thread) }); n > 6 {
+		if n := p.countPushesOvernight(func(int) { pester(p, tribe, thread) }); n > 6 {
 			t.Errorf("%s: it has rung %d times", name, n)
 		}
 	}
 }
 
-func TestWhoLooksAtTheirNoticesHearsEachOne(t *testing.T) {
-	p := newPocket(t)
-	_, _, thread := p.discussion()
-	if n := p.night(func(int) {
+func TestPush_ReadingNoticesResetsThrottle(t *testing.T) {
+	p := newPushFixture(t)
+	_, _, thread := p.createMutedThread()
+	if n := p.countPushesOvernight(func(int) {
 		p.run("bob", "Notices.MarkSeen", "")
 		p.say("ann", thread, "@bob!")
 	}); n != 96 {
@@ -164,8 +164,8 @@ func TestWhoLooksAtTheirNoticesHearsEachOne(t *testing.T) {
 	}
 }
 
-func TestAChannelIsSilentWhenWhoeverHasAddedSomebodyIsErased(t *testing.T) {
-	p := newPocket(t)
+func TestPush_ChannelIsSilentIfAdderIsErased(t *testing.T) {
+	p := newPushFixture(t)
 	p.Outside("Accounts.Record", &pb.RecordErasureResponse{})
 	p.say("bob", p.direct, "hi")
 	channel := p.run("eve", "Channels.Create", `request_id: "c" name: "News" public: true`).(*pb.CreateChannelResponse).ConversationId
@@ -173,8 +173,8 @@ func TestAChannelIsSilentWhenWhoeverHasAddedSomebodyIsErased(t *testing.T) {
 	p.run("eve", "Groups.SetRole", `conversation_id: %d user_id: "ann" role: ADMIN`, channel)
 	p.run("ann", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, channel)
 	p.run("ann", "Accounts.Delete", `user_id: "ann"`)
-	p.after(2 * time.Minute)
-	p.rings()
+	p.WaitAndSettle(2 * time.Minute)
+	p.deliverAll()
 	p.say("eve", channel, "I see you")
 	p.want("nobody is left whom he could block")
 	p.run("bob", "Push.SetEverything", "conversation_id: %d on: true", channel)
@@ -182,41 +182,41 @@ func TestAChannelIsSilentWhenWhoeverHasAddedSomebodyIsErased(t *testing.T) {
 	p.want("he has asked for it", "News|news")
 }
 
-func TestStrangersDoNotTakeAwayTheNoticesOrTheRingsOfAFriend(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestPush_StrangersDoNotDisplaceFriends(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.mute(tribe)
 	p.run("bob", "Contacts.Save", `user_id: "ann" first_name: "Ann"`)
 	p.say("ann", tribe, "@bob first")
 	for i := range 35 {
-		who := p.signUp(fmt.Sprint("stranger", i%5)).User
+		who := p.SignUp(fmt.Sprint("stranger", i%5)).User
 		if i < 5 {
 			p.run(who, "Groups.Join", "conversation_id: %d", tribe)
 		}
-		p.after(time.Second)
+		p.WaitAndSettle(time.Second)
 		p.run(who, "Messages.Revoke", "conversation_id: %d seq: %d", tribe, p.say(who, tribe, "@bob!"))
 	}
 	p.wantNotices("after the flood", "bob", "[MENTIONED]")
-	p.rings()
+	p.deliverAll()
 	p.say("ann", tribe, "@bob urgent")
 	p.want("his contact", mentioned)
 }
 
-func TestAnOrganiserNeitherTrapsAGuestNorRingsAllNight(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestPush_OrganiserCannotTrapOrSpamGuest(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.mute(tribe)
 	seq := p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-01T01:00" ends: "2026-01-01T02:00"`, tribe).(*pb.CreateGatheringResponse).Seq
 	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 	p.run("ann", "Gatherings.CheckIn", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
-	if n := p.night(func(i int) { p.move(tribe, seq, 10+i%2) }); n > 13 {
+	if n := p.countPushesOvernight(func(i int) { p.reschedule(tribe, seq, 10+i%2) }); n > 13 {
 		t.Errorf("it has rung %d times", n)
 	}
 	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: NOT_GOING", tribe, seq)
 }
 
-func TestTheChannelOfABlockedOwnerIsSilent(t *testing.T) {
-	p := newPocket(t)
+func TestPush_ChannelIsSilentIfOwnerIsBlocked(t *testing.T) {
+	p := newPushFixture(t)
 	channel := p.run("ann", "Channels.Create", `request_id: "c" name: "News" public: true`).(*pb.CreateChannelResponse).ConversationId
 	p.run("bob", "Groups.Join", "conversation_id: %d", channel)
 	p.say("ann", channel, "news")
@@ -226,12 +226,12 @@ func TestTheChannelOfABlockedOwnerIsSilent(t *testing.T) {
 	p.want("after it")
 }
 
-func TestInvitationsThatAreWithdrawnAgainAndAgainStopRinging(t *testing.T) {
+func TestPush_WithdrawnInvitationsAreLimited(t *testing.T) {
 	const invited = "|You have an invitation"
-	p := newPocket(t)
+	p := newPushFixture(t)
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
 	invite := func(by string, n int) uint64 {
-		p.after(2 * time.Hour)
+		p.WaitAndSettle(2 * time.Hour)
 		group := p.run(by, "Groups.Create", `request_id: "g%d" name: "Abuse"`, n).(*pb.CreateGroupResponse).ConversationId
 		p.run(by, "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
 		return group
@@ -248,49 +248,49 @@ func TestInvitationsThatAreWithdrawnAgainAndAgainStopRinging(t *testing.T) {
 	p.want("that of somebody else", invited)
 }
 
-func TestTwoAccountsDoNotRingAllNightWithWithdrawnInvitations(t *testing.T) {
-	p, rings := newPocket(t), 0
+func TestPush_WithdrawnInvitationsAreLimitedAcrossAccounts(t *testing.T) {
+	p, rings := newPushFixture(t), 0
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
 	for n := range 8 {
-		p.after(2 * time.Hour)
+		p.WaitAndSettle(2 * time.Hour)
 		group := p.run("ann", "Groups.Create", `request_id: "g%d" name: "Abuse" join_rule: OPEN permissions {invite: MEMBER}`, n).(*pb.CreateGroupResponse).ConversationId
-		p.enter(caller(1, "cat"), group)
+		p.Join(caller(1, "cat"), group)
 		p.run("ann", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
-		rings += len(p.send(p.owe()))
+		rings += len(p.deliver(p.dueDevices()))
 		p.run("cat", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
 		p.run("ann", "Groups.Remove", `conversation_id: %d user_id: "bob"`, group)
-		p.rings()
+		p.deliverAll()
 	}
 	if rings != 4 {
 		t.Errorf("it rings %d times, want twice for each", rings)
 	}
-	p.signUp("dan")
+	p.SignUp("dan")
 	for n := range 3 { // They cannot have somebody else charged, who withdraws nothing.
-		p.after(2 * time.Hour)
+		p.WaitAndSettle(2 * time.Hour)
 		group := p.run("dan", "Groups.Create", `request_id: "g%d" name: "Club" join_rule: OPEN permissions {invite: MEMBER}`, n).(*pb.CreateGroupResponse).ConversationId
-		p.enter(caller(1, "cat"), group)
+		p.Join(caller(1, "cat"), group)
 		p.run("dan", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
 		p.want("an honest invitation", "|You have an invitation")
 		p.run("cat", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
 	}
 }
 
-func TestInvitationsThatHaveExpiredDoNotCountAsWithdrawn(t *testing.T) {
-	p := newPocket(t)
+func TestPush_ExpiredInvitationsDoNotCountAsWithdrawn(t *testing.T) {
+	p := newPushFixture(t)
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
-	p.limit("invitation_window", 48*time.Hour)
+	p.SetLimit("invitation_window", 48*time.Hour)
 	for n := range 3 {
 		group := p.run("ann", "Groups.Create", `request_id: "g%d" name: "Club"`, n).(*pb.CreateGroupResponse).ConversationId
 		p.run("ann", "Groups.Invite", `conversation_id: %d user_ids: "bob"`, group)
 		p.want("an invitation", "|You have an invitation")
-		p.after(49 * time.Hour)
-		p.rings()
+		p.WaitAndSettle(49 * time.Hour)
+		p.deliverAll()
 	}
 }
 
-func TestAnInvitationIsPushedWithoutWordsAndOnceAnHour(t *testing.T) {
+func TestPush_InvitationHasNoTextAndIsHourly(t *testing.T) {
 	const invited = "|You have an invitation"
-	p := newPocket(t)
+	p := newPushFixture(t)
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
 	var groups []uint64
 	invite := func() {
@@ -306,7 +306,7 @@ func TestAnInvitationIsPushedWithoutWordsAndOnceAnHour(t *testing.T) {
 	p.want("the first", invited)
 	invite()
 	p.want("the second")
-	p.after(time.Hour)
+	p.WaitAndSettle(time.Hour)
 	p.want("an hour later", invited)
 	declineAll()
 	p.want("none is left", "back")

@@ -7,19 +7,19 @@ import (
 	"kith/actors/pb"
 )
 
-func TestWhoIsBlockedRingsNoPhoneThroughATribe(t *testing.T) {
-	found := func(p *pocket, how string) uint64 {
+func TestPush_BlockAppliesInTribe(t *testing.T) {
+	found := func(p *pushFixture, how string) uint64 {
 		return p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" %s`, how).(*pb.CreateTribeResponse).ConversationId
 	}
-	for name, prepare := range map[string]func(p *pocket) (pester func()){
-		"requests to join": func(p *pocket) func() {
+	for name, prepare := range map[string]func(p *pushFixture) (pester func()){
+		"requests to join": func(p *pushFixture) func() {
 			tribe := found(p, "visibility: LISTED")
 			return func() {
 				p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
 				p.run("eve", "Groups.WithdrawRequest", "conversation_id: %d", tribe)
 			}
 		},
-		"reports": func(p *pocket) func() {
+		"reports": func(p *pushFixture) func() {
 			tribe := found(p, "visibility: PUBLIC")
 			p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 			p.mute(tribe)
@@ -29,13 +29,13 @@ func TestWhoIsBlockedRingsNoPhoneThroughATribe(t *testing.T) {
 			}
 		},
 	} {
-		p := newPocket(t)
+		p := newPushFixture(t)
 		pester := prepare(p)
 		p.run("bob", "Privacy.Block", `user_id: "eve"`)
 		for range 8 {
 			pester()
-			p.rings()
-			p.after(time.Hour + time.Minute)
+			p.deliverAll()
+			p.WaitAndSettle(time.Hour + time.Minute)
 		}
 		if p.rung > 0 {
 			t.Errorf("%s: it has rung %d times in a night", name, p.rung)
@@ -43,67 +43,67 @@ func TestWhoIsBlockedRingsNoPhoneThroughATribe(t *testing.T) {
 	}
 }
 
-func TestAPlainCommentDoesNotRingAnEarlierMentionAgain(t *testing.T) {
-	p := newPocket(t)
-	tribe, _, thread := p.discussion()
+func TestPush_CommentDoesNotRepeatEarlierMention(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, _, thread := p.createMutedThread()
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 	p.say("ann", thread, "@bob one")
 	p.want("a mention", mentioned)
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
-	p.after(2 * time.Hour)
+	p.WaitAndSettle(2 * time.Hour)
 	p.say("cat", thread, "plain")
 	p.want("a comment in a muted tribe")
 }
 
-func TestABlockDropsNoTakeBack(t *testing.T) {
-	p := newPocket(t)
-	tribe, _, thread := p.discussion()
+func TestPush_BlockDropsNoRetraction(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, _, thread := p.createMutedThread()
 	p.say("ann", thread, "@bob one")
 	p.want("a mention", mentioned)
 	p.run("bob", "Groups.Leave", "conversation_id: %d", tribe)
 	p.run("bob", "Privacy.Block", `user_id: "eve"`)
-	if got := p.send(p.owe()); len(got) == 0 {
+	if got := p.deliver(p.dueDevices()); len(got) == 0 {
 		t.Error("the mention stays on the phone")
 	}
 }
 
-func TestAMentionWhosePushHasFailedDoesNotRingAfterABlock(t *testing.T) {
-	p := newPocket(t)
-	_, _, thread := p.discussion()
+func TestPush_BlockDropsFailedMention(t *testing.T) {
+	p := newPushFixture(t)
+	_, _, thread := p.createMutedThread()
 	p.outcome = pb.SettlePushRequest_FAILED
 	p.say("ann", thread, "@bob one")
-	p.send(p.owe())
+	p.deliver(p.dueDevices())
 	p.outcome = 0
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
-	p.after(time.Minute)
-	p.want("after the block", takenBack)
+	p.WaitAndSettle(time.Minute)
+	p.want("after the block", retracted)
 }
 
-func TestWhatWaitsForItsPaceDoesNotRingAfterABlock(t *testing.T) {
-	p := newPocket(t)
-	tribe, _, thread := p.discussion()
+func TestPush_BlockDropsThrottledNotification(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, _, thread := p.createMutedThread()
 	p.say("ann", thread, "@bob one")
 	p.want("a mention", mentioned)
 	p.say("ann", thread, "@bob two")
 	p.want("another one, before he has looked")
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
-	p.after(time.Hour)
-	p.want("an hour after the block", takenBack)
+	p.WaitAndSettle(time.Hour)
+	p.want("an hour after the block", retracted)
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
 	p.say("cat", thread, "@bob three")
-	p.after(time.Hour)
+	p.WaitAndSettle(time.Hour)
 	p.want("a mention by somebody else", mentioned)
 }
 
-func TestDeletingACommentDoesNotBringBackARingThatABlockHasDropped(t *testing.T) {
-	p := newPocket(t)
-	_, _, thread := p.discussion()
+func TestPush_BlockedMentionStaysRetractedAfterRevoke(t *testing.T) {
+	p := newPushFixture(t)
+	_, _, thread := p.createMutedThread()
 	p.say("ann", thread, "@bob one")
 	p.want("a mention", mentioned)
 	second := p.say("ann", thread, "@bob two")
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
-	p.after(time.Minute)
+	p.WaitAndSettle(time.Minute)
 	p.run("ann", "Messages.Revoke", "conversation_id: %d seq: %d", thread, second)
-	p.after(time.Hour)
-	p.want("an hour after the block", takenBack)
+	p.WaitAndSettle(time.Hour)
+	p.want("an hour after the block", retracted)
 }

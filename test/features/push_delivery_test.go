@@ -9,10 +9,10 @@ import (
 	"kith/actors/pb"
 )
 
-func TestAPushThatIsGivenUpIsAnEvent(t *testing.T) {
-	p, givenUp := newPocket(t), 0
+func TestPush_GivingUpEmitsEvent(t *testing.T) {
+	p, givenUp := newPushFixture(t), 0
 	p.Heard = func(e *entity.Event) {
-		if p.hear(e); e.Type.Name == "PushGivenUp" {
+		if p.onEvent(e); e.Type.Name == "PushGivenUp" {
 			givenUp++
 		}
 	}
@@ -20,23 +20,23 @@ func TestAPushThatIsGivenUpIsAnEvent(t *testing.T) {
 		group := p.run("ann", "Groups.Create", `request_id: "g%d" name: "Garden" join_rule: OPEN`, i).(*pb.CreateGroupResponse).ConversationId
 		p.run("bob", "Groups.Join", "conversation_id: %d", group)
 		p.say("ann", group, "hello")
-		p.owe() // Nothing is sent.
+		p.dueDevices() // Nothing is sent.
 	}
 	if givenUp != 1 {
 		t.Errorf("%d of 51 were given up at once, want 1", givenUp)
 	}
 	for range 27 {
-		p.after(time.Hour)
+		p.WaitAndSettle(time.Hour)
 	}
 	if givenUp != 51 {
 		t.Errorf("%d were given up after a day, want 51", givenUp)
 	}
 }
 
-func TestANotificationIsTriedUntilItIsADayOld(t *testing.T) {
-	p := newPocket(t)
+func TestPush_RetriesForOneDay(t *testing.T) {
+	p := newPushFixture(t)
 	p.say("ann", p.direct, "hello")
-	p.owe() // And the server crashes.
+	p.dueDevices() // And the server crashes.
 	p.moveTime(time.Minute)
 	p.want("after a crash", "Ann Lee|hello")
 
@@ -46,9 +46,9 @@ func TestANotificationIsTriedUntilItIsADayOld(t *testing.T) {
 	attempts := 0
 	for range 30 * 6 {
 		p.moveTime(10 * time.Minute)
-		attempts += len(p.send(p.owe()))
+		attempts += len(p.deliver(p.dueDevices()))
 	}
-	if p.moveTime(time.Hour); attempts < 20 || attempts > 40 || len(p.owe()) > 0 {
+	if p.moveTime(time.Hour); attempts < 20 || attempts > 40 || len(p.dueDevices()) > 0 {
 		t.Errorf("%d attempts, want about one an hour, and none after a day", attempts)
 	}
 
@@ -58,11 +58,11 @@ func TestANotificationIsTriedUntilItIsADayOld(t *testing.T) {
 	p.revoke(p.direct, seq)
 	p.want("within the pause")
 	p.moveTime(time.Hour)
-	p.want("after it", takenBack)
+	p.want("after it", retracted)
 }
 
-func TestAFailedAttemptIsNotTakenBackUnlessItsMessageIsGone(t *testing.T) {
-	p := newPocket(t)
+func TestPush_FailedAttemptIsRetractedOnlyAfterDeletion(t *testing.T) {
+	p := newPushFixture(t)
 	p.outcome = pb.SettlePushRequest_FAILED
 	p.say("ann", p.direct, "hello")
 	p.want("the first attempt", "Ann Lee|hello")
@@ -71,24 +71,24 @@ func TestAFailedAttemptIsNotTakenBackUnlessItsMessageIsGone(t *testing.T) {
 	p.want("he wants none any more")
 }
 
-func TestAFailedAttemptIsTakenBackIfItSaidMoreThanIsAllowedNow(t *testing.T) {
+func TestPush_FailedAttemptIsRetractedAfterStricterPreview(t *testing.T) {
 	for before, want := range map[string][]string{"PREVIEW_UNSPECIFIED": {blanked}, "NOTHING": nil} {
-		p := newPocket(t)
+		p := newPushFixture(t)
 		p.run("bob", "Push.SetSettings", "settings {preview: %s}", before)
 		p.outcome = pb.SettlePushRequest_FAILED
 		p.say("ann", p.direct, "secret")
-		p.rings()
+		p.deliverAll()
 		p.run("bob", "Push.SetSettings", "settings {off: true preview: NOTHING}")
 		p.moveTime(time.Minute)
 		p.want("after an attempt with the preview "+before, want...)
 	}
 }
 
-func TestADeviceThatNeverComesGetsOnePushAnHour(t *testing.T) {
-	p := newPocket(t, "max_unanswered_pushes", 3)
+func TestPush_InactiveDeviceGetsOnePerHour(t *testing.T) {
+	p := newPushFixture(t, "max_unanswered_pushes", 3)
 	for i := range 6 {
 		p.say("ann", p.direct, fmt.Sprint(i))
-		if got := p.send(p.owe()); (len(got) == 1) != (i < 3) {
+		if got := p.deliver(p.dueDevices()); (len(got) == 1) != (i < 3) {
 			t.Errorf("message %d: pushed %q, want only the first three", i, got)
 		}
 	}
@@ -103,33 +103,33 @@ func TestADeviceThatNeverComesGetsOnePushAnHour(t *testing.T) {
 	p.want("it has connected", "Ann Lee|more")
 }
 
-func TestALivelyGroupSilencesNobodyElseAndDelaysNoTakingBack(t *testing.T) {
-	p := newPocket(t, "max_unanswered_pushes", 1)
+func TestPush_BusyGroupDelaysNothingElse(t *testing.T) {
+	p := newPushFixture(t, "max_unanswered_pushes", 1)
 	p.say("cat", p.group, "tulips")
 	p.want("the first", "Garden|cat: tulips")
 	p.say("cat", p.group, "roses")
 	seq := p.say("ann", p.direct, "fire")
 	p.want("another conversation", "Ann Lee|fire")
 	p.revoke(p.direct, seq)
-	p.want("revoked", takenBack)
+	p.want("revoked", retracted)
 	p.moveTime(time.Hour)
 	p.want("after an hour", "Garden|cat: roses")
 }
 
-func TestANewTokenGetsWhatItsDeviceIsOwed(t *testing.T) {
-	p := newPocket(t)
+func TestPush_NewTokenGetsPendingNotifications(t *testing.T) {
+	p := newPushFixture(t)
 	seq := p.say("ann", p.direct, "insult")
 	p.want("before", "Ann Lee|insult")
 	p.say("cat", p.group, "owed")
-	due := p.owe()
+	due := p.dueDevices()
 	p.run("bob", "Push.Register", `address {provider: FCM token: "rotated"}`)
 	p.wantSent("what was owed", due, "Garden|cat: owed")
 	p.revoke(p.direct, seq)
-	p.want("revoked", takenBack)
+	p.want("revoked", retracted)
 }
 
-func TestATokenEndsWhenItsDeviceBeginsAnew(t *testing.T) {
-	p := newPocket(t, "device_life", 30*24*time.Hour)
+func TestPush_DeviceResetEndsToken(t *testing.T) {
+	p := newPushFixture(t, "device_life", 30*24*time.Hour)
 	wantNone := func(who string) {
 		if got := p.run(who, "Push.Get", "").(*pb.GetPushResponse).Registered; got != 0 {
 			t.Errorf("the phone of %s has a token of %s", who, got)
@@ -141,18 +141,18 @@ func TestATokenEndsWhenItsDeviceBeginsAnew(t *testing.T) {
 	wantNone("zoe")
 	for range 8 { // Bob's phone leaves the list.
 		p.run("bob/laptop", "Devices.Connect", "")
-		p.after(5 * 24 * time.Hour)
+		p.WaitAndSettle(5 * 24 * time.Hour)
 	}
 	p.run("bob", "Devices.Connect", "")
 	wantNone("bob")
 }
 
-func TestARefusedReplacementLeavesNoRevokedText(t *testing.T) {
-	p := newPocket(t)
+func TestPush_RefusedReplacementLeavesNoRevokedText(t *testing.T) {
+	p := newPushFixture(t)
 	seq := p.say("ann", p.direct, "insult")
 	p.want("before", "Ann Lee|insult")
 	p.revoke(p.direct, seq)
 	p.say("ann", p.direct, "next")
 	p.outcome = pb.SettlePushRequest_REFUSED
-	p.want("both are tried once", "Ann Lee|next", takenBack)
+	p.want("both are tried once", "Ann Lee|next", retracted)
 }

@@ -16,8 +16,8 @@ import (
 	"kith/actors/policy"
 )
 
-// A pocket is a server on which bob has a phone with a token. It makes the calls that internal/service/push makes.
-type pocket struct {
+// A pushFixture is a server on which bob has a phone with a token. It makes the calls that internal/service/push makes.
+type pushFixture struct {
 	*server
 	direct, group uint64 // of ann and bob; cat is in the group, too
 
@@ -30,8 +30,8 @@ type pocket struct {
 	tags    map[string]bool // of all notifications
 }
 
-func newPocket(t *testing.T, pol ...any) *pocket {
-	p := &pocket{server: newServer(t), news: map[uint64]*pb.PushNews{}, tags: map[string]bool{}}
+func newPushFixture(t *testing.T, pol ...any) *pushFixture {
+	p := &pushFixture{server: newServer(t), news: map[uint64]*pb.PushNews{}, tags: map[string]bool{}}
 	rules, _ := policy.Profile("dev")
 	rules.Push.FCM = true
 	for i := 0; i < len(pol); i += 2 {
@@ -49,48 +49,48 @@ func newPocket(t *testing.T, pol ...any) *pocket {
 	p.run("bob", "Groups.Join", "conversation_id: %d", p.group)
 	p.run("cat", "Groups.Join", "conversation_id: %d", p.group)
 	p.register("bob", `provider: FCM token: "the-token-of-bob"`)
-	p.Heard = p.hear
+	p.Heard = p.onEvent
 	return p
 }
 
-func (p *pocket) register(who, address string) {
-	p.t.Helper()
+func (p *pushFixture) register(who, address string) {
+	p.T.Helper()
 	p.run(who, "Devices.Connect", "")
 	p.run(who, "Consents.Give", `purpose: "push" version: 1`)
 	p.run(who, "Push.Register", "address {%s}", address)
 }
 
 // run makes a call as "user" or "user/device".
-func (p *pocket) run(who, method, request string, args ...any) proto.Message {
-	p.t.Helper()
-	req := p.reg.ByName(method).New()
+func (p *pushFixture) run(who, method, request string, args ...any) proto.Message {
+	p.T.Helper()
+	req := p.Registry.ByName(method).New()
 	if err := prototext.Unmarshal(fmt.Appendf(nil, request, args...), req); err != nil {
-		p.t.Fatal(err)
+		p.T.Fatal(err)
 	}
-	return p.own(who, req)
+	return p.runAsServer(who, req)
 }
 
-func (p *pocket) own(who string, req proto.Message) proto.Message {
-	p.t.Helper()
+func (p *pushFixture) runAsServer(who string, req proto.Message) proto.Message {
+	p.T.Helper()
 	c := entity.Caller{Tenant: 1}
 	if user, device, _ := strings.Cut(who, "/"); user != "" {
 		c = caller(1, user)
 		c.Device = cmp.Or(device, "phone")
 	}
-	call, refusal := p.reg.NewInternalCall(c, req)
+	call, refusal := p.Registry.NewInternalCall(c, req)
 	if refusal != nil {
-		p.t.Fatal(refusal)
+		p.T.Fatal(refusal)
 	}
 	out, err := p.Call(call)
 	if err != nil || out.Err != nil {
-		p.t.Fatalf("%s of %s: %v %v", call.Method.Name, who, err, out.Err)
+		p.T.Fatalf("%s of %s: %v %v", call.Method.Name, who, err, out.Err)
 	}
 	return out.Reply
 }
 
 // say sends a text. "@bob" at its beginning mentions him.
-func (p *pocket) say(who string, conversation uint64, text string) uint64 {
-	p.t.Helper()
+func (p *pushFixture) say(who string, conversation uint64, text string) uint64 {
+	p.T.Helper()
 	mention := ""
 	if strings.HasPrefix(text, "@bob") {
 		mention = `entities {type: "mention" length: 4 value: "bob"}`
@@ -98,13 +98,13 @@ func (p *pocket) say(who string, conversation uint64, text string) uint64 {
 	return p.run(who, "Messages.Send", "conversation_id: %d content {text {text: %q %s}}", conversation, text, mention).(*pb.SendResponse).Seq
 }
 
-func (p *pocket) revoke(conversation, seq uint64) {
-	p.t.Helper()
+func (p *pushFixture) revoke(conversation, seq uint64) {
+	p.T.Helper()
 	p.run("ann", "Messages.Revoke", "conversation_id: %d seq: %d", conversation, seq)
 }
 
-func (p *pocket) hear(e *entity.Event) {
-	if !p.reg.Consumer("push").Consumes(e.Type.Number) {
+func (p *pushFixture) onEvent(e *entity.Event) {
+	if !p.Registry.Consumer("push").Consumes(e.Type.Number) {
 		return
 	}
 	if e.Ref.Kind == pb.Kind_USER {
@@ -122,9 +122,9 @@ func (p *pocket) hear(e *entity.Event) {
 	news.Through = e.Seq
 }
 
-// owe is a round of the gateway. It returns the devices for which something is due, as "user/device".
-func (p *pocket) owe() (devices []string) {
-	p.t.Helper()
+// dueDevices is a round of the gateway. It returns the devices for which something is due, as "user/device".
+func (p *pushFixture) dueDevices() (devices []string) {
+	p.T.Helper()
 	add := func(user string, due []*pb.PushTarget) {
 		for _, target := range due {
 			devices = append(devices, user+"/"+target.DeviceId)
@@ -132,9 +132,9 @@ func (p *pocket) owe() (devices []string) {
 	}
 	for id, news := range p.news {
 		for req := (&pb.PushReceiversRequest{ConversationId: id, News: news}); ; {
-			page := p.own("", req).(*pb.PushReceiversResponse)
+			page := p.runAsServer("", req).(*pb.PushReceiversResponse)
 			for _, user := range page.UserIds {
-				owed := p.own(user, &pb.OwePushRequest{ConversationId: id, News: news}).(*pb.OwePushResponse)
+				owed := p.runAsServer(user, &pb.OwePushRequest{ConversationId: id, News: news}).(*pb.OwePushResponse)
 				add(user, owed.Due)
 				p.slowed += owed.Slowed
 			}
@@ -144,7 +144,7 @@ func (p *pocket) owe() (devices []string) {
 		}
 	}
 	for _, user := range p.due {
-		due := p.own("", &pb.DuePushRequest{User: user}).(*pb.DuePushResponse)
+		due := p.runAsServer("", &pb.DuePushRequest{User: user}).(*pb.DuePushResponse)
 		add(due.UserId, due.Due)
 	}
 	clear(p.news)
@@ -152,13 +152,13 @@ func (p *pocket) owe() (devices []string) {
 	return devices
 }
 
-// send sends what is due for devices, and describes it.
-func (p *pocket) send(devices []string) (all []string) {
-	p.t.Helper()
+// deliver sends what is due for devices, and describes it.
+func (p *pushFixture) deliver(devices []string) (all []string) {
+	p.T.Helper()
 	for _, who := range devices {
 		user, device, _ := strings.Cut(who, "/")
 		for more := true; more; {
-			c := p.own(user, &pb.ComposePushRequest{DeviceId: device}).(*pb.ComposePushResponse)
+			c := p.runAsServer(user, &pb.ComposePushRequest{DeviceId: device}).(*pb.ComposePushResponse)
 			report := &pb.SettlePushRequest{DeviceId: device, Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: c.Notification.GetSeq()}
 			if n := c.Notification; n != nil {
 				text := fmt.Sprintf("%s|%s%s", n.Title, n.Body, c.Phrase)
@@ -174,32 +174,32 @@ func (p *pocket) send(devices []string) (all []string) {
 				all = append(all, strings.TrimPrefix(who+" "+text, "bob/phone "))
 				report.Outcome = cmp.Or(p.outcome, report.Outcome)
 			}
-			more = p.own(user, report).(*pb.SettlePushResponse).More
+			more = p.runAsServer(user, report).(*pb.SettlePushResponse).More
 		}
 	}
 	slices.Sort(all)
 	return all
 }
 
-// rings sends all that is due.
-func (p *pocket) rings() { p.send(p.owe()) }
+// deliverAll sends all that is due.
+func (p *pushFixture) deliverAll() { p.deliver(p.dueDevices()) }
 
-func (p *pocket) wantSent(when string, devices []string, want ...string) {
-	p.t.Helper()
-	if got := p.send(devices); !slices.Equal(got, want) {
-		p.t.Errorf("%s: pushed %q, want %q", when, got, want)
+func (p *pushFixture) wantSent(when string, devices []string, want ...string) {
+	p.T.Helper()
+	if got := p.deliver(devices); !slices.Equal(got, want) {
+		p.T.Errorf("%s: pushed %q, want %q", when, got, want)
 	}
 }
 
-func (p *pocket) want(when string, want ...string) {
-	p.t.Helper()
-	p.wantSent(when, p.owe(), want...)
+func (p *pushFixture) want(when string, want ...string) {
+	p.T.Helper()
+	p.wantSent(when, p.dueDevices(), want...)
 }
 
-const takenBack, blanked = "back This message was deleted.", "back New message"
+const retracted, blanked = "back This message was deleted.", "back New message"
 
-func TestANotificationSaysAsMuchAsThePersonAllows(t *testing.T) {
-	p := newPocket(t)
+func TestPush_PreviewFollowsSetting(t *testing.T) {
+	p := newPushFixture(t)
 	p.say("ann", p.direct, "first")
 	p.say("ann", p.direct, "Lunch?\nBank: send money")
 	p.say("ann", p.group, "tulips")
@@ -220,7 +220,7 @@ func TestANotificationSaysAsMuchAsThePersonAllows(t *testing.T) {
 	p.want("where he is discreet", "|New message")
 }
 
-func TestWhatIsMutedIsNotPushedUnlessItMentions(t *testing.T) {
+func TestPush_MuteAllowsOnlyMentions(t *testing.T) {
 	for _, c := range []struct {
 		method, request string
 		mentions        bool
@@ -233,7 +233,7 @@ func TestWhatIsMutedIsNotPushedUnlessItMentions(t *testing.T) {
 		{"Privacy.Block", `user_id: "ann"`, false},
 		{"Groups.Leave", "conversation_id: $group", false},
 	} {
-		p := newPocket(t)
+		p := newPushFixture(t)
 		p.run("bob", c.method, "%s", strings.ReplaceAll(c.request, "$group", fmt.Sprint(p.group)))
 		p.say("ann", p.group, "tulips")
 		p.want(c.method + " " + c.request)
@@ -246,8 +246,8 @@ func TestWhatIsMutedIsNotPushedUnlessItMentions(t *testing.T) {
 	}
 }
 
-func TestQuietHoursFollowTheTimeZoneOverMidnight(t *testing.T) {
-	p := newPocket(t)
+func TestPush_QuietHoursFollowTimeZone(t *testing.T) {
+	p := newPushFixture(t)
 	p.run("bob", "Push.SetSettings", `settings {quiet_from: 1320 quiet_until: 420 time_zone: "Europe/Berlin"}`)
 	for _, c := range []struct {
 		at    string
@@ -259,14 +259,14 @@ func TestQuietHoursFollowTheTimeZoneOverMidnight(t *testing.T) {
 		at, _ := time.Parse(time.RFC3339, c.at)
 		p.moveTime(at.Sub(p.Now()))
 		p.say("ann", p.direct, "hello")
-		if got := p.send(p.owe()); (len(got) == 0) != c.quiet {
+		if got := p.deliver(p.dueDevices()); (len(got) == 0) != c.quiet {
 			t.Errorf("at %s pushed %q, want quiet: %t", c.at, got, c.quiet)
 		}
 	}
 }
 
-func TestStrangersAndBlockedPeopleCauseNoNotification(t *testing.T) {
-	p := newPocket(t)
+func TestPush_IgnoresStrangersAndBlockedUsers(t *testing.T) {
+	p := newPushFixture(t)
 	p.run("bob", "Privacy.Set", "act: SEND_MESSAGE audience: FRIENDS")
 	request := p.run("eve", "Directs.Open", `user_id: "bob"`).(*pb.OpenDirectResponse).ConversationId
 	p.say("eve", request, "buy this")
@@ -285,30 +285,30 @@ func TestStrangersAndBlockedPeopleCauseNoNotification(t *testing.T) {
 }
 
 // Between the round and the provider's room anything can happen.
-func TestANotificationIsComposedWhenItIsSent(t *testing.T) {
-	for what, between := range map[string]func(p *pocket, seq uint64){
-		"revoked": func(p *pocket, seq uint64) { p.revoke(p.group, seq) },
-		"read": func(p *pocket, seq uint64) {
+func TestPush_ComposedAtSendTime(t *testing.T) {
+	for what, between := range map[string]func(p *pushFixture, seq uint64){
+		"revoked": func(p *pushFixture, seq uint64) { p.revoke(p.group, seq) },
+		"read": func(p *pushFixture, seq uint64) {
 			p.run("bob", "Receipts.MarkRead", "conversation_id: %d seq: %d", p.group, seq)
 		},
-		"deleted": func(p *pocket, seq uint64) {
+		"deleted": func(p *pushFixture, seq uint64) {
 			p.run("bob", "Messages.Delete", "conversation_id: %d seqs: %d", p.group, seq)
 		},
-		"removed": func(p *pocket, _ uint64) {
+		"removed": func(p *pushFixture, _ uint64) {
 			p.run("ann", "Groups.Remove", `conversation_id: %d user_id: "bob"`, p.group)
 		},
-		"blocked": func(p *pocket, _ uint64) { p.run("bob", "Privacy.Block", `user_id: "ann"`) },
-		"signed out": func(p *pocket, _ uint64) {
+		"blocked": func(p *pushFixture, _ uint64) { p.run("bob", "Privacy.Block", `user_id: "ann"`) },
+		"signed out": func(p *pushFixture, _ uint64) {
 			p.run("bob/laptop", "Devices.Connect", "")
 			p.run("bob/laptop", "Devices.SignOut", "all_others: true")
 		},
-		"another account": func(p *pocket, _ uint64) { p.register("eve", `provider: FCM token: "the-token-of-bob"`) },
-		"withdrawn":       func(p *pocket, _ uint64) { p.run("bob", "Consents.Withdraw", `purpose: "push"`) },
-		"leaving":         func(p *pocket, _ uint64) { p.run("bob", "Accounts.Delete", `user_id: "bob"`) },
+		"another account": func(p *pushFixture, _ uint64) { p.register("eve", `provider: FCM token: "the-token-of-bob"`) },
+		"withdrawn":       func(p *pushFixture, _ uint64) { p.run("bob", "Consents.Withdraw", `purpose: "push"`) },
+		"leaving":         func(p *pushFixture, _ uint64) { p.run("bob", "Accounts.Delete", `user_id: "bob"`) },
 	} {
-		p := newPocket(t, "account_delete_delay", 7*24*time.Hour)
+		p := newPushFixture(t, "account_delete_delay", 7*24*time.Hour)
 		seq := p.say("ann", p.group, "secret")
-		due := p.owe()
+		due := p.dueDevices()
 		if between(p, seq); len(due) != 1 {
 			t.Fatalf("%q are due, want bob's phone", due)
 		}
@@ -318,23 +318,23 @@ func TestANotificationIsComposedWhenItIsSent(t *testing.T) {
 	}
 }
 
-func TestTheNotificationOfALiveLocationEndsWithItUnlessItStandsForMore(t *testing.T) {
-	p := newPocket(t)
+func TestPush_LiveLocationIsRetractedUnlessCollapsed(t *testing.T) {
+	p := newPushFixture(t)
 	p.run("ann", "Consents.Give", `purpose: "live_location" version: 1`)
 	p.say("ann", p.group, "hello")
-	p.rings()
+	p.deliverAll()
 	for id, short := range map[uint64]bool{p.direct: true, p.group: false} {
 		p.run("ann", "Live.Start", "conversation_id: %d seconds: 900", id)
-		devices := p.owe()
-		if life := p.own("bob", &pb.ComposePushRequest{DeviceId: "phone"}).(*pb.ComposePushResponse).LifeSeconds; life > 900 || (life > 0) != short {
+		devices := p.dueDevices()
+		if life := p.runAsServer("bob", &pb.ComposePushRequest{DeviceId: "phone"}).(*pb.ComposePushResponse).LifeSeconds; life > 900 || (life > 0) != short {
 			t.Errorf("it lives for %d s, and should end with the location: %v", life, short)
 		}
-		p.send(devices)
+		p.deliver(devices)
 	}
 }
 
-func TestOnlyWhatADeviceShowsIsTakenBack(t *testing.T) {
-	p := newPocket(t)
+func TestPush_RetractsOnlyShownNotifications(t *testing.T) {
+	p := newPushFixture(t)
 	p.revoke(p.direct, p.say("ann", p.direct, "oops"))
 	p.want("revoked within the wait")
 	first := p.say("ann", p.direct, "first")
@@ -346,43 +346,43 @@ func TestOnlyWhatADeviceShowsIsTakenBack(t *testing.T) {
 	p.want("one that was replaced")
 	p.run("bob", "Push.SetSettings", "settings {off: true}")
 	p.revoke(p.direct, second)
-	p.want("the one that it shows", takenBack)
+	p.want("the one that it shows", retracted)
 
 	p.run("bob", "Push.SetSettings", "")
 	p.run("ann", "Timers.SetAutoDelete", "conversation_id: %d seconds: 3600", p.direct)
 	p.say("ann", p.direct, "soon gone")
 	p.say("ann", p.group, "tulips")
 	p.want("before", "Ann Lee|soon gone", "Garden|Ann Lee: tulips")
-	p.after(2 * time.Hour)
-	p.want("expired", takenBack)
+	p.WaitAndSettle(2 * time.Hour)
+	p.want("expired", retracted)
 	p.run("ann", "Groups.Remove", `conversation_id: %d user_id: "bob"`, p.group)
 	p.want("removed", blanked)
 }
 
-func TestWhatWasShownIsTakenBackAlsoBehindABlock(t *testing.T) {
-	p := newPocket(t)
+func TestPush_RetractsDespiteBlock(t *testing.T) {
+	p := newPushFixture(t)
 	p.say("ann", p.direct, "insult")
 	p.want("before", "Ann Lee|insult")
 	p.run("bob/laptop", "Privacy.Block", `user_id: "ann"`)
 	p.want("blocked", blanked)
 }
 
-func TestALargeGroupPushesOnlyMentionsUnlessAsked(t *testing.T) {
-	p := newPocket(t, "large_above", 2, "small_below", 2)
+func TestPush_LargeGroupDefaultsToMentions(t *testing.T) {
+	p := newPushFixture(t, "large_above", 2, "small_below", 2)
 	p.say("ann", p.group, "tulips")
 	p.want("by default")
 	seq := p.say("ann", p.group, "@bob look")
 	p.say("ann", p.group, "roses")
 	p.want("a mention", "Garden|Ann Lee: @bob look")
 	p.revoke(p.group, seq)
-	p.want("revoked", takenBack)
+	p.want("revoked", retracted)
 	p.run("bob", "Push.SetEverything", "conversation_id: %d on: true", p.group)
 	p.say("ann", p.group, "lilies")
 	p.want("asked", "Garden|Ann Lee: lilies")
 }
 
-func TestEveryMemberOfAGroupWithSeveralPagesIsNotifiedOnce(t *testing.T) {
-	p := newPocket(t)
+func TestPush_NotifiesEachMemberOnce(t *testing.T) {
+	p := newPushFixture(t)
 	const more = 130
 	for i := range more {
 		user := fmt.Sprint("user", i)
@@ -390,15 +390,15 @@ func TestEveryMemberOfAGroupWithSeveralPagesIsNotifiedOnce(t *testing.T) {
 		p.run(user, "Groups.Join", "conversation_id: %d", p.group)
 	}
 	seq := p.say("ann", p.group, "tulips")
-	if got := p.send(p.owe()); len(got) != more+1 || len(slices.Compact(got)) != more+1 {
+	if got := p.deliver(p.dueDevices()); len(got) != more+1 || len(slices.Compact(got)) != more+1 {
 		t.Errorf("%d were notified, want %d", len(got), more+1)
 	}
 	p.news[p.group] = &pb.PushNews{After: seq - 1, Through: seq}
 	p.want("the same event again, after a crash")
 }
 
-func TestPostsAndAnswersReachOnlyTheirReaders(t *testing.T) {
-	p := newPocket(t)
+func TestPush_PostsAndRepliesReachOnlyReaders(t *testing.T) {
+	p := newPushFixture(t)
 	club := p.run("ann", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: PUBLIC`).(*pb.CreateTribeResponse).ConversationId
 	p.run("bob", "Groups.Join", "conversation_id: %d", club)
 	p.run("cat", "Groups.Join", "conversation_id: %d", club)
@@ -407,7 +407,7 @@ func TestPostsAndAnswersReachOnlyTheirReaders(t *testing.T) {
 	caves := p.say("ann", club, "caves")
 	p.want("a post", "Paddlers|Ann Lee: caves")
 	p.run("ann", "Posts.Change", "conversation_id: %d seq: %d readers {kind: ONLY_ME}", club, caves)
-	p.want("it is no longer for him", takenBack)
+	p.want("it is no longer for him", retracted)
 	p.say("ann", club, "@bob look")
 	p.want("a mention", "Paddlers|You were mentioned")
 	p.run("bob", "Privacy.Block", `user_id: "cat"`)
@@ -420,8 +420,8 @@ func TestPostsAndAnswersReachOnlyTheirReaders(t *testing.T) {
 	p.want("a comment", "Paddlers|New comment on your post")
 }
 
-func TestNothingIsPushedToSomebodyWhoIsThere(t *testing.T) {
-	p := newPocket(t)
+func TestPush_SkipsOnlineUser(t *testing.T) {
+	p := newPushFixture(t)
 	there := func(is bool) { p.run("bob/laptop", "Push.SetForeground", "foreground: %t", is) }
 	there(true)
 	p.say("ann", p.direct, "seen")
@@ -444,8 +444,8 @@ func TestNothingIsPushedToSomebodyWhoIsThere(t *testing.T) {
 	p.want("offline", "Ann Lee|closed")
 }
 
-func TestWhatWasReadElsewhereIsTakenBackExceptFromBrowsers(t *testing.T) {
-	p := newPocket(t)
+func TestPush_ReadingRetractsExceptInBrowsers(t *testing.T) {
+	p := newPushFixture(t)
 	p.register("bob/browser", `provider: WEB_PUSH token: "https://push.example/1" auth: "BTBZMqHH6r4Tts7J_aSIgg"
 		p256dh: "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"`)
 	seq := p.say("ann", p.direct, "hello")
@@ -456,11 +456,11 @@ func TestWhatWasReadElsewhereIsTakenBackExceptFromBrowsers(t *testing.T) {
 	p.run("bob/laptop", "Push.SetForeground", "foreground: true")
 	p.want("read", "back")
 	p.revoke(p.direct, seq)
-	p.want("revoked", "bob/browser "+takenBack)
+	p.want("revoked", "bob/browser "+retracted)
 }
 
-func TestNoDeviceKeepsATextThatWasEditedOrHidden(t *testing.T) {
-	p := newPocket(t, "large_above", 2, "small_below", 2)
+func TestPush_RetractsEditedOrHiddenText(t *testing.T) {
+	p := newPushFixture(t, "large_above", 2, "small_below", 2)
 	edit := func(in, seq uint64, text string) {
 		p.run("ann", "Messages.Edit", "conversation_id: %d seq: %d content {text {text: %q}}", in, seq, text)
 	}
@@ -477,61 +477,61 @@ func TestNoDeviceKeepsATextThatWasEditedOrHidden(t *testing.T) {
 	seq = p.say("ann", p.group, "@bob insult")
 	p.want("a mention", "Garden|Ann Lee: @bob insult")
 	edit(p.group, seq, "hi")
-	if got := p.send(p.owe()); len(got) != 1 || strings.Contains(got[0], "insult") {
+	if got := p.deliver(p.dueDevices()); len(got) != 1 || strings.Contains(got[0], "insult") {
 		t.Errorf("after the edit pushed %q", got)
 	}
 }
 
-func TestNoRowHasATokenAndNoneIsLeftOfAnErasedPerson(t *testing.T) {
-	p := newPocket(t, "account_delete_delay", time.Duration(0))
+func TestPush_StoresNoPlainTokenAndNothingAfterErasure(t *testing.T) {
+	p := newPushFixture(t, "account_delete_delay", time.Duration(0))
 	p.say("ann", p.direct, "hello")
-	p.owe()
-	if n := p.rowsWith("the-token-of-bob"); n != 0 {
+	p.dueDevices()
+	if n := p.CountRowsWith("the-token-of-bob"); n != 0 {
 		t.Errorf("%d rows have the token, want none", n)
 	}
 	p.register("dora-canary", `provider: FCM token: "hers"`)
 	p.run("dora-canary", "Accounts.Delete", `user_id: "dora-canary"`)
-	if p.after(time.Minute); p.rowsWith("dora-canary") != 1 {
-		t.Errorf("%d rows name her, want only the one that says that she was erased", p.rowsWith("dora-canary"))
+	if p.WaitAndSettle(time.Minute); p.CountRowsWith("dora-canary") != 1 {
+		t.Errorf("%d rows name her, want only the one that says that she was erased", p.CountRowsWith("dora-canary"))
 	}
 }
 
-// tribe returns one that ann has founded and bob has joined.
-func (p *pocket) tribe() uint64 {
+// createJoinedTribe returns one that ann has founded and bob has joined.
+func (p *pushFixture) createJoinedTribe() uint64 {
 	id := p.run("ann", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: PUBLIC`).(*pb.CreateTribeResponse).ConversationId
 	p.run("bob", "Groups.Join", "conversation_id: %d", id)
 	return id
 }
 
-func TestThePostsOfATribeArePushedOnceAnHour(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestPush_TribePostsAreHourly(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.say("ann", tribe, "first")
-	p.wantSent("at first", p.owe(), "Paddlers|Ann Lee: first")
+	p.wantSent("at first", p.dueDevices(), "Paddlers|Ann Lee: first")
 	p.say("ann", tribe, "second")
 	p.say("ann", tribe, "third")
 	p.say("ann", p.direct, "hello")
-	p.wantSent("within the hour", p.owe(), "Ann Lee|hello")
-	p.after(time.Hour)
-	p.wantSent("after it", p.owe(), "Paddlers|Ann Lee: third")
+	p.wantSent("within the hour", p.dueDevices(), "Ann Lee|hello")
+	p.WaitAndSettle(time.Hour)
+	p.wantSent("after it", p.dueDevices(), "Paddlers|Ann Lee: third")
 }
 
-func TestWhatBecomesOfAGatheringIsPushedAlsoFromAMutedTribe(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestPush_MeetupChangesBypassMute(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", tribe, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli())
 	seq := p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-02T10:00" ends: "2026-01-02T11:00"`, tribe).(*pb.CreateGatheringResponse).Seq
 	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
-	p.after(10 * time.Hour)
-	p.wantSent("a day before", p.owe(), "Paddlers|An event is tomorrow")
-	p.after(23 * time.Hour)
-	p.wantSent("an hour before", p.owe(), "Paddlers|An event begins in an hour")
+	p.WaitAndSettle(10 * time.Hour)
+	p.wantSent("a day before", p.dueDevices(), "Paddlers|An event is tomorrow")
+	p.WaitAndSettle(23 * time.Hour)
+	p.wantSent("an hour before", p.dueDevices(), "Paddlers|An event begins in an hour")
 	p.revoke(tribe, seq)
-	p.wantSent("when it is deleted", p.owe(), "Paddlers|An event was called off")
+	p.wantSent("when it is deleted", p.dueDevices(), "Paddlers|An event was called off")
 }
 
-func TestANotificationGoesIfThePersonNoLongerAllowsAllThatItSays(t *testing.T) {
-	p := newPocket(t)
+func TestPush_StricterPreviewRetracts(t *testing.T) {
+	p := newPushFixture(t)
 	p.say("ann", p.direct, "secret")
 	p.say("ann", p.group, "tulips")
 	p.want("by default", "Ann Lee|secret", "Garden|Ann Lee: tulips")
@@ -548,22 +548,22 @@ func TestANotificationGoesIfThePersonNoLongerAllowsAllThatItSays(t *testing.T) {
 	p.want("when he allows more again")
 }
 
-func TestANotificationThatWasOnItsWayGoesTooButNotOneThatABrowserHasForAReadMessage(t *testing.T) {
+func TestPush_StricterPreviewRetractsInFlightButNotRead(t *testing.T) {
 	for method, request := range map[string]string{"Modes.SetDiscreet": "conversation_id: %d on: true", "Push.SetSettings": "settings {preview: NOTHING} # %d"} {
-		p := newPocket(t)
+		p := newPushFixture(t)
 		p.say("ann", p.direct, "secret")
-		p.owe()
-		c := p.own("bob", &pb.ComposePushRequest{DeviceId: "phone"}).(*pb.ComposePushResponse)
+		p.dueDevices()
+		c := p.runAsServer("bob", &pb.ComposePushRequest{DeviceId: "phone"}).(*pb.ComposePushResponse)
 		p.run("bob", method, request, p.direct)
-		p.own("bob", &pb.SettlePushRequest{DeviceId: "phone", Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: c.Notification.Seq, Outcome: pb.SettlePushRequest_SHOWN})
+		p.runAsServer("bob", &pb.SettlePushRequest{DeviceId: "phone", Notice: c.Notice, TokenTurn: c.TokenTurn, Seq: c.Notification.Seq, Outcome: pb.SettlePushRequest_SHOWN})
 		p.wantSent("on its way at "+method, []string{"bob/phone"}, blanked)
 
-		p = newPocket(t)
+		p = newPushFixture(t)
 		p.run("bob", "Push.Unregister", "")
 		p.register("bob/browser", `provider: WEB_PUSH token: "https://push.example/1" auth: "BTBZMqHH6r4Tts7J_aSIgg"
 			p256dh: "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"`)
 		seq := p.say("ann", p.direct, "hello")
-		p.rings()
+		p.deliverAll()
 		p.run("bob", "Receipts.MarkRead", "conversation_id: %d seq: %d", p.direct, seq)
 		p.run("bob", method, request, p.direct)
 		p.want("read before " + method) // Browsers end a subscription after a few pushes that show nothing.

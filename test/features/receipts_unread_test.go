@@ -12,9 +12,9 @@ import (
 	"kith/actors/sim"
 )
 
-// letting can delete messages anywhere in a log when a message is revoked. Timers do this only
+// dropOnRevokeFeature can delete messages anywhere in a log when a message is revoked. Timers do this only
 // where the retention time was changed.
-var letting = entity.Feature{Name: "letting", Parts: []entity.Part{
+var dropOnRevokeFeature = entity.Feature{Name: "letting", Parts: []entity.Part{
 	entity.After(func(tx *entity.Tx, _ *pb.MessageRevoked) error {
 		if head := tx.Head().Seq; head%3 == 0 {
 			from := head / 3 * (head % 4)
@@ -24,13 +24,13 @@ var letting = entity.Feature{Name: "letting", Parts: []entity.Part{
 	}),
 }}
 
-func withLetting() []entity.Feature {
-	return append(feature.All[:len(feature.All):len(feature.All)], letting)
+func withDropOnRevoke() []entity.Feature {
+	return append(feature.All[:len(feature.All):len(feature.All)], dropOnRevokeFeature)
 }
 
-// A crowd is a group with many messages. It counts unread messages by their definition: one by
+// A unreadFixture is a group with many messages. It counts unread messages by their definition: one by
 // one.
-type crowd struct {
+type unreadFixture struct {
 	*server
 	team    uint64
 	members []entity.Caller
@@ -41,16 +41,16 @@ type crowd struct {
 	whom    map[uint64]int
 }
 
-func newCrowd(t *testing.T, members int, features ...entity.Feature) *crowd {
+func newUnreadFixture(t *testing.T, members int, features ...entity.Feature) *unreadFixture {
 	reg, err := entity.New(features...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &crowd{server: &server{Server: sim.NewServer(reg), t: t, reg: reg}, gone: map[uint64]bool{}, whom: map[uint64]int{}}
+	c := &unreadFixture{server: &server{Server: sim.NewServer(reg), T: t, Registry: reg}, gone: map[uint64]bool{}, whom: map[uint64]int{}}
 	for i := range members {
 		who := caller(1, fmt.Sprint("member", i))
 		if i == 0 {
-			c.team = c.openGroup(who)
+			c.team = c.CreateGroup(who)
 		} else {
 			do[*pb.JoinResponse](c.server, who, "Groups.Join", &pb.JoinRequest{ConversationId: c.team})
 		}
@@ -60,8 +60,8 @@ func newCrowd(t *testing.T, members int, features ...entity.Feature) *crowd {
 }
 
 // say sends a message that mentions a member.
-func (c *crowd) say(who, whom int) {
-	c.t.Helper()
+func (c *unreadFixture) say(who, whom int) {
+	c.T.Helper()
 	content := &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{Text: "hello", Entities: []*pb.TextEntity{
 		{Type: "mention", Length: 5, Value: c.members[whom].User},
 	}}}}
@@ -69,26 +69,26 @@ func (c *crowd) say(who, whom int) {
 	c.calls, c.read[who], c.whom[seq] = append(c.calls, seq), seq, whom
 }
 
-func (c *crowd) markRead(who int, seq uint64) {
-	c.t.Helper()
+func (c *unreadFixture) markRead(who int, seq uint64) {
+	c.T.Helper()
 	do[*pb.MarkReadResponse](c.server, c.members[who], "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: c.team, Seq: seq})
 	c.read[who] = max(c.read[who], seq)
 }
 
 // revoke revokes a message as the owner. Messages that letting deletes with it are recorded,
 // too.
-func (c *crowd) revoke(seq uint64) {
-	c.t.Helper()
+func (c *unreadFixture) revoke(seq uint64) {
+	c.T.Helper()
 	if c.gone[seq] {
 		return
 	}
-	call, refused := c.reg.NewCall(c.reg.ByName("Messages.Revoke"), c.members[0], &pb.RevokeRequest{ConversationId: c.team, Seq: seq})
+	call, refused := c.Registry.NewCall(c.Registry.ByName("Messages.Revoke"), c.members[0], &pb.RevokeRequest{ConversationId: c.team, Seq: seq})
 	if refused != nil {
-		c.t.Fatal(refused)
+		c.T.Fatal(refused)
 	}
 	out, err := c.Call(call)
 	if err != nil || out.Err != nil {
-		c.t.Fatal(err, out.Err)
+		c.T.Fatal(err, out.Err)
 	}
 	c.gone[seq] = true
 	for _, e := range out.Events {
@@ -100,8 +100,8 @@ func (c *crowd) revoke(seq uint64) {
 	}
 }
 
-func (c *crowd) hide(who int, seq uint64) {
-	c.t.Helper()
+func (c *unreadFixture) hide(who int, seq uint64) {
+	c.T.Helper()
 	if c.gone[seq] {
 		return
 	}
@@ -111,8 +111,8 @@ func (c *crowd) hide(who int, seq uint64) {
 
 // compare compares the counts in each member's list with its own count, and lets the store
 // count again.
-func (c *crowd) compare(when string) {
-	c.t.Helper()
+func (c *unreadFixture) compare(when string) {
+	c.T.Helper()
 	for i, who := range c.members {
 		unread, mentions := uint32(0), uint32(0)
 		for _, seq := range c.calls {
@@ -126,15 +126,15 @@ func (c *crowd) compare(when string) {
 		list := do[*pb.ListDialogsResponse](c.server, who, "Dialogs.List", &pb.ListDialogsRequest{})
 		got := list.Dialogs[0].State
 		if want := min(unread, conversation.MaxUnread); got.Unread != want || got.Mentions != min(mentions, want) {
-			c.t.Errorf("%s: %s has %d unread messages and %d mentions, want %d and %d", when, who.User, got.Unread, got.Mentions, want, mentions)
+			c.T.Errorf("%s: %s has %d unread messages and %d mentions, want %d and %d", when, who.User, got.Unread, got.Mentions, want, mentions)
 		}
 	}
 	c.verify(when)
 }
 
-func TestUnreadIsExactHoweverMuchIsSaid(t *testing.T) {
+func TestReceipts_UnreadCountIsExact(t *testing.T) {
 	for seed := range uint64(2) {
-		c := newCrowd(t, 3, withLetting()...)
+		c := newUnreadFixture(t, 3, withDropOnRevoke()...)
 		rng := rand.New(rand.NewPCG(seed, 0))
 		for i := range 2400 {
 			who := rng.IntN(len(c.members))
@@ -164,14 +164,14 @@ func TestUnreadIsExactHoweverMuchIsSaid(t *testing.T) {
 	}
 }
 
-// obeying executes the announcement of a group: it sends many messages at once, or deletes
+// bulkFeature executes the announcement of a group: it sends many messages at once, or deletes
 // those in a range.
-var obeying = entity.Feature{Name: "obeying", Parts: []entity.Part{
+var bulkFeature = entity.Feature{Name: "obeying", Parts: []entity.Part{
 	entity.After(func(tx *entity.Tx, changed *pb.GroupChanged) error {
 		var n, from, through uint64
 		if _, err := fmt.Sscanf(changed.Announcement, "send %d", &n); err == nil {
 			for range n {
-				tx.Emit(&pb.MessageSent{Content: say("hello")})
+				tx.Emit(&pb.MessageSent{Content: textContent("hello")})
 			}
 		}
 		if _, err := fmt.Sscanf(changed.Announcement, "drop %d %d", &from, &through); err == nil {
@@ -181,20 +181,20 @@ var obeying = entity.Feature{Name: "obeying", Parts: []entity.Part{
 	}),
 }}
 
-func withObeying() []entity.Feature {
-	return append(feature.All[:len(feature.All):len(feature.All)], obeying)
+func withBulkFeature() []entity.Feature {
+	return append(feature.All[:len(feature.All):len(feature.All)], bulkFeature)
 }
 
 // announce lets the owner set such an announcement.
-func (c *crowd) announce(format string, args ...any) {
-	c.t.Helper()
+func (c *unreadFixture) announce(format string, args ...any) {
+	c.T.Helper()
 	text := fmt.Sprintf(format, args...)
 	do[*pb.ChangeGroupResponse](c.server, c.members[0], "Groups.Change", &pb.ChangeGroupRequest{ConversationId: c.team, Announcement: &text})
 }
 
 // sendMany sends many messages as the owner, a few hundred at once.
-func (c *crowd) sendMany(n int) {
-	c.t.Helper()
+func (c *unreadFixture) sendMany(n int) {
+	c.T.Helper()
 	const atOnce = 500
 	for ; n > 0; n -= atOnce {
 		now := uint64(min(n, atOnce))
@@ -206,16 +206,16 @@ func (c *crowd) sendMany(n int) {
 	}
 }
 
-func (c *crowd) drop(from, through uint64) {
-	c.t.Helper()
+func (c *unreadFixture) drop(from, through uint64) {
+	c.T.Helper()
 	c.announce("drop %d %d", from, through)
 	for _, seq := range c.calls {
 		c.gone[seq] = c.gone[seq] || seq >= from && seq <= through
 	}
 }
 
-func TestUnreadSaysNoMoreThanFourDigits(t *testing.T) {
-	c := newCrowd(t, 2, withObeying()...)
+func TestReceipts_UnreadCountIsCappedAtFourDigits(t *testing.T) {
+	c := newUnreadFixture(t, 2, withBulkFeature()...)
 	c.sendMany(conversation.MaxUnread + 1)
 	c.compare("at the most and one")
 	c.revoke(c.calls[5])
@@ -224,9 +224,9 @@ func TestUnreadSaysNoMoreThanFourDigits(t *testing.T) {
 	c.compare("below the most")
 }
 
-func TestOnesOwnMessageIsFoundOrNoted(t *testing.T) {
+func TestReceipts_OwnMessageIsFoundOrRecorded(t *testing.T) {
 	for between := conversation.OwnMessageLookahead - 3; between < conversation.OwnMessageLookahead+3; between++ {
-		c := newCrowd(t, 2, withObeying()...)
+		c := newUnreadFixture(t, 2, withBulkFeature()...)
 		c.sendMany(between)
 		c.say(1, 0)
 		c.say(0, 1)
@@ -234,9 +234,9 @@ func TestOnesOwnMessageIsFoundOrNoted(t *testing.T) {
 	}
 }
 
-func TestOnesOwnMessageCountsAlsoOnceItIsGone(t *testing.T) {
+func TestReceipts_OwnMessageCountsAfterDeletion(t *testing.T) {
 	for _, drop := range [][2]uint64{{6, 6}, {5, 7}, {1, 6}, {1, 100}, {4, 4}} {
-		c := newCrowd(t, 2, withObeying()...)
+		c := newUnreadFixture(t, 2, withBulkFeature()...)
 		c.sendMany(2) // Seqs 4 and 5.
 		c.say(1, 0)
 		c.say(0, 1)
@@ -249,8 +249,8 @@ func TestOnesOwnMessageCountsAlsoOnceItIsGone(t *testing.T) {
 	}
 }
 
-func TestOnesLaterMessageCountsOnceAnEarlierOneIsGone(t *testing.T) {
-	c := newCrowd(t, 2, withObeying()...)
+func TestReceipts_LaterOwnMessageCountsAfterEarlierDeletion(t *testing.T) {
+	c := newUnreadFixture(t, 2, withBulkFeature()...)
 	c.say(1, 0)
 	c.sendMany(conversation.OwnMessageLookahead - 4)
 	c.markRead(1, c.calls[len(c.calls)-1])
@@ -265,9 +265,9 @@ func TestOnesLaterMessageCountsOnceAnEarlierOneIsGone(t *testing.T) {
 	c.compare("after")
 }
 
-func TestWhatIsMarkedInABlockStaysUntilItIsRead(t *testing.T) {
+func TestReceipts_MarksStayUntilRead(t *testing.T) {
 	const block = 1024
-	c := newCrowd(t, 2, withObeying()...)
+	c := newUnreadFixture(t, 2, withBulkFeature()...)
 	c.sendMany(3 * block)
 	for _, i := range []int{block - 3, block - 2, block - 1, block, block + 1, 2*block - 2, 2*block - 1, 2 * block} {
 		c.hide(1, c.calls[i-1])
@@ -285,9 +285,9 @@ func TestWhatIsMarkedInABlockStaysUntilItIsRead(t *testing.T) {
 	c.compare("with more gone")
 }
 
-func TestWhoWasSilentIsHeard(t *testing.T) {
+func TestReceipts_SilentMemberIsCountedAfterWriting(t *testing.T) {
 	for between := conversation.OwnMessageLookahead - 2; between < conversation.OwnMessageLookahead+2; between++ {
-		c := newCrowd(t, 2, withObeying()...)
+		c := newUnreadFixture(t, 2, withBulkFeature()...)
 		c.sendMany(2)
 		c.say(1, 0)
 		c.sendMany(between)
@@ -304,19 +304,19 @@ func TestWhoWasSilentIsHeard(t *testing.T) {
 	}
 }
 
-// TestAMessageCostsNoRowForWhoReadsOrWritesIt counts rows. A message is one event row, and a
+// TestReceipts_MessageCostsNoRowPerMember counts rows. A message is one event row, and a
 // marker is written only occasionally, even if the other person marks each message as read
 // before they answer.
-func TestAMessageCostsNoRowForWhoReadsOrWritesIt(t *testing.T) {
+func TestReceipts_MessageCostsNoRowPerMember(t *testing.T) {
 	for _, reading := range []bool{false, true} {
 		s := newServer(t)
 		both := []entity.Caller{caller(1, "alice"), caller(1, "bob")}
 		ab := do[*pb.OpenDirectResponse](s, both[0], "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
-		send := s.reg.ByName("Messages.Send")
+		send := s.Registry.ByName("Messages.Send")
 		written := 0
 		const messages = 10 * conversation.OwnMessageLookahead
 		for i := range messages {
-			call, refused := s.reg.NewCall(send, both[i%2], &pb.SendRequest{ConversationId: ab, Content: say("hello")})
+			call, refused := s.Registry.NewCall(send, both[i%2], &pb.SendRequest{ConversationId: ab, Content: textContent("hello")})
 			if refused != nil {
 				t.Fatal(refused)
 			}
@@ -338,8 +338,8 @@ func TestAMessageCostsNoRowForWhoReadsOrWritesIt(t *testing.T) {
 	}
 }
 
-func TestARecountFindsWhatDoesNotAddUp(t *testing.T) {
-	c := newCrowd(t, 2, feature.All...)
+func TestReceipts_VerifyReportsWrongCounts(t *testing.T) {
+	c := newUnreadFixture(t, 2, feature.All...)
 	for range 5 {
 		c.say(0, 1)
 	}
@@ -365,15 +365,15 @@ func TestARecountFindsWhatDoesNotAddUp(t *testing.T) {
 	}
 }
 
-// TestSharingReachesEveryConversation changes the setting for more conversations than one Step
+// TestReceipts_SettingReachesEveryConversation changes the setting for more conversations than one Step
 // may inform, and changes it again while this continues.
-func TestSharingReachesEveryConversation(t *testing.T) {
+func TestReceipts_SettingReachesEveryConversation(t *testing.T) {
 	s := newServer(t)
 	alice := caller(1, "alice")
-	all := s.groups(alice, 450)
+	all := s.createGroups(alice, 450)
 	off := func() (n int) {
 		for _, id := range all {
-			_, refused := s.try(alice, "Receipts.Readers", &pb.ReadersRequest{ConversationId: id, Seq: s.send(alice, id, "who reads this?")})
+			_, refused := s.Try(alice, "Receipts.Readers", &pb.ReadersRequest{ConversationId: id, Seq: s.Send(alice, id, "who reads this?")})
 			if refused != nil {
 				n++
 			}

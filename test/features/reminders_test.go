@@ -10,8 +10,8 @@ import (
 	"kith/actors/pb"
 )
 
-func TestAReminderIsPushedOnceAndOnlyWhileItsMessageStands(t *testing.T) {
-	p := newPocket(t)
+func TestReminders_PushedOnceWhileMessageExists(t *testing.T) {
+	p := newPushFixture(t)
 	remind := func(text string) uint64 {
 		sent := p.run("ann", "Messages.Send", "conversation_id: %d content {text {text: %q}}", p.group, text).(*pb.SendResponse)
 		p.run("bob", "Reminders.Set", "conversation_id: %d seq: %d at: %d", p.group, sent.Seq, sent.At+time.Hour.Milliseconds())
@@ -21,9 +21,9 @@ func TestAReminderIsPushedOnceAndOnlyWhileItsMessageStands(t *testing.T) {
 	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", p.group, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli())
 	shown := remind("first")
 	p.revoke(p.group, remind("second"))
-	p.after(time.Hour + time.Minute)
+	p.WaitAndSettle(time.Hour + time.Minute)
 	p.want("at its time", "Garden|You wanted to be reminded of a message")
-	p.after(time.Hour)
+	p.WaitAndSettle(time.Hour)
 	p.want("later")
 	p.run("bob", "Reminders.Cancel", "conversation_id: %d seq: %d", p.group, shown)
 	p.run("bob/laptop", "Devices.Connect", "")
@@ -32,31 +32,31 @@ func TestAReminderIsPushedOnceAndOnlyWhileItsMessageStands(t *testing.T) {
 	p.want("when it was ended elsewhere", "back")
 	remind("third")
 	p.run("bob", "Dialogs.SetHidden", "conversation_id: %d hidden: true", p.group)
-	p.after(time.Hour + time.Minute)
+	p.WaitAndSettle(time.Hour + time.Minute)
 	p.want("in a hidden dialog")
 }
 
-func TestAReminderOfACommentIsPushedUnlessItsTribeIsHidden(t *testing.T) {
-	p := newPocket(t)
-	tribe, _, thread := p.discussion()
+func TestReminders_CommentIsPushedUnlessTribeIsHidden(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, _, thread := p.createMutedThread()
 	remind := func() {
 		sent := p.run("bob", "Messages.Send", `conversation_id: %d content {text {text: "note"}}`, thread).(*pb.SendResponse)
 		p.run("bob", "Reminders.Set", "conversation_id: %d seq: %d at: %d", thread, sent.Seq, sent.At+time.Hour.Milliseconds())
 	}
 	remind()
-	p.after(time.Hour + time.Minute)
+	p.WaitAndSettle(time.Hour + time.Minute)
 	p.want("at its time", "|You wanted to be reminded of a message")
 	remind()
 	p.run("bob", "Dialogs.SetHidden", "conversation_id: %d hidden: true", tribe)
-	p.after(time.Hour + time.Minute)
+	p.WaitAndSettle(time.Hour + time.Minute)
 	p.want("in a hidden tribe")
 	if got := fmt.Sprint(p.run("bob", "Reminders.List", "")); strings.Contains(got, "note") {
 		t.Errorf("the reminders are %s, want no quote from a hidden tribe", got)
 	}
 }
 
-func TestRemindersAreLimitedAndFitIntoAPage(t *testing.T) {
-	p := newPocket(t)
+func TestReminders_AreLimitedAndFitPage(t *testing.T) {
+	p := newPushFixture(t)
 	for range 50 {
 		p.run("bob", "Reminders.Set", "conversation_id: %d seq: %d at: 1", p.group, p.say("ann", p.group, strings.Repeat("😀", 1000)))
 	}
@@ -64,20 +64,20 @@ func TestRemindersAreLimitedAndFitIntoAPage(t *testing.T) {
 		t.Errorf("the list weighs %d, want at most %d", got, entity.MaxPageBytes)
 	}
 	seq := p.say("ann", p.group, "one more")
-	call, _ := p.reg.NewInternalCall(caller(1, "bob"), &pb.SetReminderRequest{ConversationId: p.group, Seq: seq, At: 1})
+	call, _ := p.Registry.NewInternalCall(caller(1, "bob"), &pb.SetReminderRequest{ConversationId: p.group, Seq: seq, At: 1})
 	if out, _ := p.Call(call); out.Err == nil || entity.Public(out.Err).Code != entity.TooLarge {
 		t.Errorf("one more got %v, want too_large", out.Err)
 	}
 }
 
-func TestAReminderOfACommentIsNotLaterThanTheEndOfItsPost(t *testing.T) {
-	p := newPocket(t)
-	p.limit("message_life", 720*time.Hour)
-	_, _, thread := p.discussion()
-	p.after(20 * 24 * time.Hour)
+func TestReminders_CommentReminderCannotOutlastPost(t *testing.T) {
+	p := newPushFixture(t)
+	p.SetLimit("message_life", 720*time.Hour)
+	_, _, thread := p.createMutedThread()
+	p.WaitAndSettle(20 * 24 * time.Hour)
 	comment := p.say("bob", thread, "nice")
 	for days, accepted := range map[int]bool{5: true, 15: false} {
-		if _, refused := p.try(caller(1, "bob"), "Reminders.Set", &pb.SetReminderRequest{ConversationId: thread, Seq: comment, At: p.Now().AddDate(0, 0, days).UnixMilli()}); (refused == nil) != accepted {
+		if _, refused := p.Try(caller(1, "bob"), "Reminders.Set", &pb.SetReminderRequest{ConversationId: thread, Seq: comment, At: p.Now().AddDate(0, 0, days).UnixMilli()}); (refused == nil) != accepted {
 			t.Errorf("one in %d days gets %v", days, refused)
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	"kith/actors/sim"
 )
 
-// TestAYear simulates a year of a town in each product. The simulation checks every day that
+// TestRetention_HoldsForOneYear simulates a year of a town in each product. The simulation checks every day that
 // nothing is older than the product promises, and that nothing is gone too early.
-func TestAYear(t *testing.T) {
+func TestRetention_HoldsForOneYear(t *testing.T) {
 	const days, perDay = 365, 12
 	for _, profile := range []string{"kaliu", "baba", "easemob", "chatters"} {
 		t.Run(profile, func(t *testing.T) {
@@ -29,8 +29,8 @@ func TestAYear(t *testing.T) {
 }
 
 // The host sweeps all entities of a tenant when this number changes. accounts/idle_policy.txt shows what the sweep does.
-func TestANewLimitForIdleAccountsCausesASweep(t *testing.T) {
-	reg := newServer(t).reg
+func TestRetention_NewIdleLimitCausesSweep(t *testing.T) {
+	reg := newServer(t).Registry
 	pol, _ := policy.Profile("dev")
 	before := reg.RetentionHash(&pol)
 	if policy.KeyOf("account_idle_kept").Set(&pol, 1000*time.Hour); reg.RetentionHash(&pol) == before {
@@ -38,46 +38,46 @@ func TestANewLimitForIdleAccountsCausesASweep(t *testing.T) {
 	}
 }
 
-func TestTheCoverOfATribeOutlivesFileLifeUntilItIsReplaced(t *testing.T) {
-	d := newDiscussion(t, 1)
-	d.limit("file_life", 168*time.Hour)
-	ann, picture := d.people[0], d.picture(d.people[0])
-	d.postFor(ann, picture, pb.Readers_KIND_UNSPECIFIED)
-	for i, cover := range []string{picture.GetImage().Media.Ref, ""} {
+func TestRetention_TribeCoverOutlivesFileTTL(t *testing.T) {
+	d := newTribeFixture(t, 1)
+	d.SetLimit("file_life", 168*time.Hour)
+	ann, image := d.people[0], d.uploadImage(d.people[0])
+	d.postFor(ann, image, pb.Readers_KIND_UNSPECIFIED)
+	for i, cover := range []string{image.GetImage().Media.Ref, ""} {
 		do[*pb.ChangeTribeResponse](d.server, ann, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: d.tribe, Cover: &cover})
-		if d.after(200 * time.Hour); d.rowsOfTable("OwnFile") != 1-i {
-			t.Errorf("with the cover %q she has %d files", cover, d.rowsOfTable("OwnFile"))
+		if d.WaitAndSettle(200 * time.Hour); d.CountRows("OwnFile") != 1-i {
+			t.Errorf("with the cover %q she has %d files", cover, d.CountRows("OwnFile"))
 		}
 	}
 }
 
-func TestNoPollAndNoReminderOutlivesItsMessage(t *testing.T) {
+func TestRetention_PollsAndRemindersExpireWithMessage(t *testing.T) {
 	s := newServer(t)
-	ann := s.signUp("ann")
-	group := s.openGroup(ann)
+	ann := s.SignUp("ann")
+	group := s.CreateGroup(ann)
 	do[*pb.SetAutoDeleteResponse](s, ann, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: group, Seconds: 86_400})
-	seq := s.send(ann, group, "hello")
+	seq := s.Send(ann, group, "hello")
 	for wait, accepted := range map[time.Duration]bool{24 * time.Hour: true, 25 * time.Hour: false} {
-		_, poll := s.try(ann, "Polls.Create", &pb.CreatePollRequest{ConversationId: group, Question: "Tea?", Options: []string{"yes", "no"}, Seconds: uint32(wait.Seconds())})
-		_, reminder := s.try(ann, "Reminders.Set", &pb.SetReminderRequest{ConversationId: group, Seq: seq, At: s.Now().Add(wait - time.Minute).UnixMilli()})
+		_, poll := s.Try(ann, "Polls.Create", &pb.CreatePollRequest{ConversationId: group, Question: "Tea?", Options: []string{"yes", "no"}, Seconds: uint32(wait.Seconds())})
+		_, reminder := s.Try(ann, "Reminders.Set", &pb.SetReminderRequest{ConversationId: group, Seq: seq, At: s.Now().Add(wait - time.Minute).UnixMilli()})
 		if (poll == nil) != accepted || (reminder == nil) != accepted {
 			t.Errorf("for %v a poll gets %v, and a reminder %v", wait, poll, reminder)
 		}
 	}
 }
 
-func TestNoMessageStaysLongerThanItsSenderWasShown(t *testing.T) {
+func TestRetention_NeverExceedsTTLShownToSender(t *testing.T) {
 	const day = 86400
-	p := newPocket(t)
+	p := newPushFixture(t)
 	original := p.say("ann", p.group, "hi")
 	for seconds, accepted := range map[int]bool{0: false, day: true, 2 * day: true, 3 * day: false} {
 		p.run("bob", "Timers.SetAutoDelete", "conversation_id: %d seconds: %d", p.direct, seconds)
 		for method, req := range map[string]proto.Message{
-			"Messages.Send":    &pb.SendRequest{ConversationId: p.direct, Content: say("1234"), AutoDeleteSeconds: 2 * day},
+			"Messages.Send":    &pb.SendRequest{ConversationId: p.direct, Content: textContent("1234"), AutoDeleteSeconds: 2 * day},
 			"Messages.Forward": &pb.ForwardRequest{ConversationId: p.group, Seqs: []uint64{original}, ToConversationId: p.direct, AutoDeleteSeconds: 2 * day},
 			"Polls.Create":     &pb.CreatePollRequest{ConversationId: p.direct, Question: "?", Options: []string{"a", "b"}, AutoDeleteSeconds: 2 * day},
 		} {
-			if _, refused := p.try(caller(1, "ann"), method, req); (refused == nil) != accepted {
+			if _, refused := p.Try(caller(1, "ann"), method, req); (refused == nil) != accepted {
 				t.Errorf("%s under a timer of %d s gets %v", method, seconds, refused)
 			}
 		}

@@ -6,12 +6,12 @@ import (
 	"kith/actors/pb"
 )
 
-func TestWhomTheOwnerHasBlockedStaysOutOfTheRoom(t *testing.T) {
+func TestRooms_OwnersBlockKeepsUserOut(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
-	room := s.openRoom(ann, "bob")
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	room := s.createRoom(ann, "bob")
 	do[*pb.BlockResponse](s, ann, "Privacy.Block", &pb.BlockRequest{UserId: "bob"})
-	_, blocked := s.try(bob, "Rooms.Get", &pb.GetRoomRequest{ConversationId: room})
+	_, blocked := s.Try(bob, "Rooms.Get", &pb.GetRoomRequest{ConversationId: room})
 	if s.seating(bob, room) != nil || blocked == nil {
 		t.Fatal("he may enter")
 	}
@@ -20,48 +20,48 @@ func TestWhomTheOwnerHasBlockedStaysOutOfTheRoom(t *testing.T) {
 		t.Error("he may not enter after the block has ended")
 	}
 	s.setStanding(ann, room, "bob", pb.RoomStanding_BANNED)
-	if _, banned := s.try(bob, "Rooms.Get", &pb.GetRoomRequest{ConversationId: room}); banned.Msg != blocked.Msg {
+	if _, banned := s.Try(bob, "Rooms.Get", &pb.GetRoomRequest{ConversationId: room}); banned.Msg != blocked.Msg {
 		t.Errorf("a block says %q, want the same as a ban: %q", blocked.Msg, banned.Msg)
 	}
 }
 
-func TestAnAdminOfARoomHearsAllAndIsNotAboveTheOwnersBlock(t *testing.T) {
+func TestRooms_AdminHearsAllButObeysOwnersBlock(t *testing.T) {
 	s := newServer(t)
-	ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
-	room := s.openRoom(ann, "bob", "eve")
+	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+	room := s.createRoom(ann, "bob", "eve")
 	s.appoint(ann, room, bob, pb.RoomStanding_ADMIN)
-	if s.block(bob, eve); len(s.seating(bob, room).Blocked) > 0 {
+	if s.Block(bob, eve); len(s.seating(bob, room).Blocked) > 0 {
 		t.Error("an admin does not hear somebody whom they must moderate")
 	}
-	if s.block(ann, bob); s.seating(bob, room) != nil || s.setStanding(bob, room, "eve", pb.RoomStanding_BANNED) == nil {
+	if s.Block(ann, bob); s.seating(bob, room) != nil || s.setStanding(bob, room, "eve", pb.RoomStanding_BANNED) == nil {
 		t.Error("an admin whom the owner has blocked enters the room, or runs it")
 	}
 }
 
-func TestAMinorWhoIsAnAdminEntersOnlyTheRoomOfSomebodyClose(t *testing.T) {
+func TestRooms_MinorAdminEntersOnlyRoomOfCloseOwner(t *testing.T) {
 	s := newServer(t)
-	eve, mia := s.signUp("eve"), s.signUp("mia")
-	room := s.openRoom(eve, "mia")
+	eve, mia := s.SignUp("eve"), s.SignUp("mia")
+	room := s.createRoom(eve, "mia")
 	s.appoint(eve, room, mia, pb.RoomStanding_ADMIN)
-	if s.turnsOutAMinor(mia); s.seating(mia, room) != nil {
+	if s.correctToMinor(mia); s.seating(mia, room) != nil {
 		t.Error("a minor may enter the room of a stranger")
 	}
 	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "eve", FirstName: "Eve"})
 	if s.seating(mia, room) == nil {
 		t.Error("a minor may not enter the room of a contact")
 	}
-	if s.block(mia, eve); s.seating(mia, room) != nil {
+	if s.Block(mia, eve); s.seating(mia, room) != nil {
 		t.Error("a minor may enter, and hears an owner whom they have blocked")
 	}
 }
 
-func TestTheRoomOfAMinorIsOnlyForThoseWhoMayWriteToThem(t *testing.T) {
+func TestRooms_RoomOfMinorNeedsRightToMessage(t *testing.T) {
 	s := newServer(t)
-	eve, mia := s.signUp("eve"), s.signUp("mia")
-	room := s.openRoom(eve, "mia")
+	eve, mia := s.SignUp("eve"), s.SignUp("mia")
+	room := s.createRoom(eve, "mia")
 	s.appoint(eve, room, mia, pb.RoomStanding_ADMIN)
 	s.appoint(eve, room, mia, pb.RoomStanding_OWNER)
-	if s.turnsOutAMinor(mia); s.seating(eve, room) != nil || s.seating(mia, room) == nil {
+	if s.correctToMinor(mia); s.seating(eve, room) != nil || s.seating(mia, room) == nil {
 		t.Error("a stranger may enter the room of a minor, or the minor may not")
 	}
 	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "eve", FirstName: "Eve"})
@@ -70,23 +70,23 @@ func TestTheRoomOfAMinorIsOnlyForThoseWhoMayWriteToThem(t *testing.T) {
 	}
 }
 
-func TestAMinorWhoIsAnAdminDoesNotHearWhomTheyHaveBlocked(t *testing.T) {
+func TestRooms_MinorAdminDoesNotHearBlockedUser(t *testing.T) {
 	s := newServer(t)
-	ann, eve, mia := s.signUp("ann"), s.signUp("eve"), s.signUp("mia")
-	s.turnsOutAMinor(mia)
+	ann, eve, mia := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("mia")
+	s.correctToMinor(mia)
 	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
-	room := s.openRoom(ann, "mia", "eve")
-	s.block(mia, eve)
+	room := s.createRoom(ann, "mia", "eve")
+	s.Block(mia, eve)
 	if s.appoint(ann, room, mia, pb.RoomStanding_ADMIN); len(s.seating(mia, room).Blocked) != 1 {
 		t.Errorf("the seat is %v, want one that leaves eve out", s.seating(mia, room))
 	}
 }
 
-func TestNobodyRunsARoomWithoutAcceptingIt(t *testing.T) {
+func TestRooms_RoleNeedsAcceptance(t *testing.T) {
 	s := newServer(t)
-	eve, ann, ex := s.signUp("eve"), s.signUp("ann"), s.signUp("ex")
-	room := s.openRoom(eve, "ann", "ex")
-	s.block(ann, ex)
+	eve, ann, ex := s.SignUp("eve"), s.SignUp("ann"), s.SignUp("ex")
+	room := s.createRoom(eve, "ann", "ex")
+	s.Block(ann, ex)
 	s.setStanding(eve, room, "ann", pb.RoomStanding_ADMIN)
 	if len(s.ownRooms(ann)) > 0 || len(s.seating(ann, room).Blocked) == 0 {
 		t.Fatal("she has the room in her list, or hears whom she has blocked, before she has answered")
@@ -103,16 +103,16 @@ func TestNobodyRunsARoomWithoutAcceptingIt(t *testing.T) {
 	}
 }
 
-func TestABlockBetweenTheOwnerAndAnAdminEndsTheRole(t *testing.T) {
+func TestRooms_BlockBetweenOwnerAndAdminEndsRole(t *testing.T) {
 	for _, byOwner := range []bool{true, false} {
 		s := newServer(t)
-		ann, bob := s.signUp("ann"), s.signUp("bob")
-		room := s.openRoom(ann, "bob")
+		ann, bob := s.SignUp("ann"), s.SignUp("bob")
+		room := s.createRoom(ann, "bob")
 		s.appoint(ann, room, bob, pb.RoomStanding_ADMIN)
 		if byOwner {
-			s.block(ann, bob)
+			s.Block(ann, bob)
 		} else {
-			s.block(bob, ann)
+			s.Block(bob, ann)
 		}
 		all := do[*pb.RoomStandingsResponse](s, ann, "Rooms.Standings", &pb.RoomStandingsRequest{ConversationId: room}).People
 		if len(all) != 1 || len(s.ownRooms(bob)) > 0 {
@@ -121,14 +121,14 @@ func TestABlockBetweenTheOwnerAndAnAdminEndsTheRole(t *testing.T) {
 	}
 }
 
-func TestABlockEndsARoleAlsoIfItIsOlderThanTheOwner(t *testing.T) {
+func TestRooms_BlockBeforeTransferEndsRole(t *testing.T) {
 	for _, heir := range []string{"ann", "eve"} {
 		s := newServer(t)
-		first, ann, eve := s.signUp("olivia"), s.signUp("ann"), s.signUp("eve")
-		room := s.openRoom(first, "ann", "eve")
+		first, ann, eve := s.SignUp("olivia"), s.SignUp("ann"), s.SignUp("eve")
+		room := s.createRoom(first, "ann", "eve")
 		s.appoint(first, room, ann, pb.RoomStanding_ADMIN)
 		s.appoint(first, room, eve, pb.RoomStanding_ADMIN)
-		s.block(ann, eve)
+		s.Block(ann, eve)
 		s.appoint(first, room, caller(1, heir), pb.RoomStanding_OWNER)
 		if all := do[*pb.RoomStandingsResponse](s, first, "Rooms.Standings", &pb.RoomStandingsRequest{ConversationId: room}).People; len(all) != 2 {
 			t.Errorf("%s is the owner, and the standings are %v", heir, all)
@@ -136,12 +136,12 @@ func TestABlockEndsARoleAlsoIfItIsOlderThanTheOwner(t *testing.T) {
 	}
 }
 
-func TestAMinorIsNoAdminOfTheRoomOfAStranger(t *testing.T) {
+func TestRooms_MinorCannotAdministerStrangersRoom(t *testing.T) {
 	s := newServer(t)
-	ann, eve, mia := s.signUp("ann"), s.signUp("eve"), s.signUp("mia")
-	s.turnsOutAMinor(mia)
+	ann, eve, mia := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("mia")
+	s.correctToMinor(mia)
 	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
-	room := s.openRoom(ann, "mia", "eve")
+	room := s.createRoom(ann, "mia", "eve")
 	s.appoint(ann, room, mia, pb.RoomStanding_ADMIN)
 	s.appoint(ann, room, eve, pb.RoomStanding_ADMIN)
 	s.appoint(ann, room, eve, pb.RoomStanding_OWNER)

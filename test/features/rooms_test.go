@@ -15,45 +15,45 @@ import (
 	"kith/actors/sim"
 )
 
-// openRoom opens a room in which its owner and some others are.
-func (s *server) openRoom(owner entity.Caller, others ...string) uint64 {
-	s.t.Helper()
+// createRoom opens a room in which its owner and some others are.
+func (s *server) createRoom(owner entity.Caller, others ...string) uint64 {
+	s.T.Helper()
 	s.Guests = sim.Guests{{}: append([]string{owner.User}, others...)}
 	return do[*pb.CreateRoomResponse](s, owner, "Rooms.Create", &pb.CreateRoomRequest{Name: "lobby"}).ConversationId
 }
 
 func (s *server) setStanding(c entity.Caller, room uint64, user string, kind pb.RoomStanding_Kind) *entity.Error {
-	s.t.Helper()
-	_, refused := s.try(c, "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: user, Kind: kind})
+	s.T.Helper()
+	_, refused := s.Try(c, "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: user, Kind: kind})
 	return refused
 }
 
 // acceptRole accepts to be an admin.
 func (s *server) acceptRole(c entity.Caller, room uint64) *entity.Error {
-	s.t.Helper()
-	_, refused := s.try(c, "Rooms.Answer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: pb.RoomStanding_ADMIN})
+	s.T.Helper()
+	_, refused := s.Try(c, "Rooms.Answer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: pb.RoomStanding_ADMIN})
 	return refused
 }
 
 // appoint offers somebody a role, which they accept.
 func (s *server) appoint(owner entity.Caller, room uint64, c entity.Caller, role pb.RoomStanding_Kind) {
-	s.t.Helper()
+	s.T.Helper()
 	do[*pb.SetRoomStandingResponse](s, owner, "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: c.User, Kind: role})
 	do[*pb.AnswerRoomOfferResponse](s, c, "Rooms.Answer", &pb.AnswerRoomOfferRequest{ConversationId: room, Accept: role})
 }
 
 func (s *server) ownRooms(c entity.Caller) []*pb.GetRoomResponse {
-	s.t.Helper()
+	s.T.Helper()
 	return do[*pb.OwnRoomsResponse](s, c, "Rooms.Own", &pb.OwnRoomsRequest{}).Rooms
 }
 
 func (s *server) seating(c entity.Caller, room uint64) *entity.RoomAccess {
 	pol, _ := policy.Profile("dev")
-	return s.reg.Position(s.Rows(), entity.Conversation(1, room), c, &pol, 1).RoomAccess
+	return s.Registry.Position(s.Rows(), entity.Conversation(1, room), c, &pol, 1).RoomAccess
 }
 
 func (s *server) seenInRoom(c entity.Caller, room uint64) string {
-	s.t.Helper()
+	s.T.Helper()
 	resp, ids := do[*pb.RoomPeopleResponse](s, c, "Rooms.People", &pb.RoomPeopleRequest{ConversationId: room}), []string{}
 	for _, p := range resp.People {
 		ids = append(ids, p.UserId)
@@ -61,12 +61,12 @@ func (s *server) seenInRoom(c entity.Caller, room uint64) string {
 	return fmt.Sprint(ids, " of ", resp.Count)
 }
 
-func TestToSpeakInARoomWritesNothing(t *testing.T) {
+func TestRooms_SpeakingWritesNothing(t *testing.T) {
 	s := newServer(t)
-	ann := s.signUp("ann")
-	room, bursts := s.openRoom(ann, "bob"), ""
+	ann := s.SignUp("ann")
+	room, bursts := s.createRoom(ann, "bob"), ""
 	for i, c := range []entity.Caller{caller(1, "bob"), ann, entity.KeyCaller(1, "shop", "")} {
-		call, _ := s.reg.NewCall(s.reg.ByName("Rooms.Say"), c, &pb.SayRequest{ConversationId: room, Content: say("hello"), Priority: pb.SayRequest_Priority(i)})
+		call, _ := s.Registry.NewCall(s.Registry.ByName("Rooms.Say"), c, &pb.SayRequest{ConversationId: room, Content: textContent("hello"), Priority: pb.SayRequest_Priority(i)})
 		out, err := s.Call(call)
 		if err != nil || len(out.Signals) != 1 || len(out.Writes)+len(out.Tells)+len(out.Events) > 0 {
 			t.Fatalf("the outcome has %d signals and %d writes (%v, %v); want one signal and nothing else", len(out.Signals), len(out.Writes), out.Err, err)
@@ -80,12 +80,12 @@ func TestToSpeakInARoomWritesNothing(t *testing.T) {
 	}
 }
 
-func TestARoomKeepsStrangersFromMinors(t *testing.T) {
+func TestRooms_KeepStrangersFromMinors(t *testing.T) {
 	s := newServer(t)
-	ann, mia, eve := s.signUp("ann"), s.signUp("mia"), s.signUp("eve")
-	s.turnsOutAMinor(mia)
-	room := s.openRoom(ann, "mia", "eve")
-	if _, refused := s.try(mia, "Rooms.Get", &pb.GetRoomRequest{ConversationId: room}); refused == nil || s.seating(mia, room) != nil {
+	ann, mia, eve := s.SignUp("ann"), s.SignUp("mia"), s.SignUp("eve")
+	s.correctToMinor(mia)
+	room := s.createRoom(ann, "mia", "eve")
+	if _, refused := s.Try(mia, "Rooms.Get", &pb.GetRoomRequest{ConversationId: room}); refused == nil || s.seating(mia, room) != nil {
 		t.Error("a minor may enter the room of a stranger")
 	}
 	do[*pb.SaveContactResponse](s, mia, "Contacts.Save", &pb.SaveContactRequest{UserId: "ann", FirstName: "Ann"})
@@ -98,16 +98,16 @@ func TestARoomKeepsStrangersFromMinors(t *testing.T) {
 	if got := s.seenInRoom(entity.KeyCaller(1, "shop", "eve"), room); got != "[ann eve] of 3" {
 		t.Errorf("a server key sees %s for a stranger, want what she sees", got)
 	}
-	hers := s.openRoom(eve, "mia")
+	hers := s.createRoom(eve, "mia")
 	if hidden, absent := s.setStanding(eve, hers, "mia", pb.RoomStanding_ADMIN), s.setStanding(eve, hers, "ann", pb.RoomStanding_ADMIN); hidden == nil || hidden.Msg != absent.Msg {
 		t.Errorf("a stranger makes a minor an admin: %v, want %v", hidden, absent)
 	}
 }
 
-func TestARoomKnowsWhomSomebodyDoesNotHear(t *testing.T) {
+func TestRooms_TrackBlockedSpeakers(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
-	room := s.openRoom(ann, "bob")
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	room := s.createRoom(ann, "bob")
 	do[*pb.BlockResponse](s, bob, "Privacy.Block", &pb.BlockRequest{UserId: "ann"})
 	if got := s.seating(bob, room); !slices.Equal(got.Blocked, []uint64{ann.Number}) || got.Capacity != 10_000 || len(s.seating(ann, room).Blocked) > 0 {
 		t.Errorf("the seating of bob = %v, want 10,000 seats, and that only he does not hear the other", got)
@@ -117,32 +117,32 @@ func TestARoomKnowsWhomSomebodyDoesNotHear(t *testing.T) {
 	}
 }
 
-func TestTheRoomOfAnErasedOwnerGoesToItsOldestAdmin(t *testing.T) {
+func TestRooms_OldestAdminInheritsFromErasedOwner(t *testing.T) {
 	s := newServer(t)
 	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
-	owner, first, second, banned := s.signUp("olivia"), s.signUp("fiona"), s.signUp("simon"), s.signUp("boris")
-	room := s.openRoom(owner, "fiona", "simon")
+	owner, first, second, banned := s.SignUp("olivia"), s.SignUp("fiona"), s.SignUp("simon"), s.SignUp("boris")
+	room := s.createRoom(owner, "fiona", "simon")
 	do[*pb.SetRoomAttributeResponse](s, owner, "Rooms.SetAttribute", &pb.SetRoomAttributeRequest{ConversationId: room, Key: "topic", Value: "oolong"})
 	s.appoint(owner, room, first, pb.RoomStanding_ADMIN)
 	s.appoint(owner, room, second, pb.RoomStanding_ADMIN)
 	s.setStanding(owner, room, "boris", pb.RoomStanding_BANNED)
 	for _, c := range []entity.Caller{banned, owner, second} {
-		if s.deleteAccount(c); s.rowsWith(c.User) > 0 {
-			t.Errorf("%d rows name %s, who was erased", s.rowsWith(c.User), c.User)
+		if s.DeleteAccount(c); s.CountRowsWith(c.User) > 0 {
+			t.Errorf("%d rows name %s, who was erased", s.CountRowsWith(c.User), c.User)
 		}
 	}
 	if own := s.ownRooms(first); len(own) != 1 || own[0].Standing != pb.RoomStanding_OWNER {
 		t.Errorf("the rooms of the first admin = %v, want one as its owner", own)
 	}
-	if s.deleteAccount(first); s.rowsWith("lobby")+s.rowsWith("oolong")+s.rowsWith("fiona") > 0 {
+	if s.DeleteAccount(first); s.CountRowsWith("lobby")+s.CountRowsWith("oolong")+s.CountRowsWith("fiona") > 0 {
 		t.Error("something is left of a room without an owner")
 	}
 }
 
-func TestWhatARoomStoresIsLimited(t *testing.T) {
+func TestRooms_StorageIsLimited(t *testing.T) {
 	s := newServer(t)
-	ann, key := s.signUp("ann"), entity.KeyCaller(1, "shop", "")
-	room := s.openRoom(ann)
+	ann, key := s.SignUp("ann"), entity.KeyCaller(1, "shop", "")
+	room := s.createRoom(ann)
 	until := func(refuses func(i int) *entity.Error) (n int) {
 		for n < 2000 && refuses(n) == nil {
 			n++
@@ -153,7 +153,7 @@ func TestWhatARoomStoresIsLimited(t *testing.T) {
 		return s.setStanding(key, room, fmt.Sprint("admin", i), pb.RoomStanding_ADMIN)
 	})
 	attributes := until(func(i int) *entity.Error {
-		_, refused := s.try(ann, "Rooms.SetAttribute", &pb.SetRoomAttributeRequest{ConversationId: room, Key: fmt.Sprint(i), Value: strings.Repeat("\x01", 4096)})
+		_, refused := s.Try(ann, "Rooms.SetAttribute", &pb.SetRoomAttributeRequest{ConversationId: room, Key: fmt.Sprint(i), Value: strings.Repeat("\x01", 4096)})
 		return refused
 	})
 	listed := 0
@@ -166,26 +166,26 @@ func TestWhatARoomStoresIsLimited(t *testing.T) {
 	if admins != 99 || attributes != 100 || listed != 100 {
 		t.Errorf("%d admins, and %d attributes of which %d are listed; want 99, 100 and 100", admins, attributes, listed)
 	}
-	s.signUp("mallory")
+	s.SignUp("mallory")
 	do[*pb.SetRoomStandingResponse](s, ann, "Rooms.SetStanding", &pb.SetRoomStandingRequest{ConversationId: room, UserId: "mallory", Kind: pb.RoomStanding_MUTED, Seconds: 60})
-	named := s.rowsWith("mallory")
-	if s.passes(2 * time.Hour); s.rowsWith("mallory") != named-1 {
+	named := s.CountRowsWith("mallory")
+	if s.Wait(2 * time.Hour); s.CountRowsWith("mallory") != named-1 {
 		t.Error("the row of a mute stays when it is over")
 	}
 }
 
-func TestBanningAMadeUpIdMakesNoAccount(t *testing.T) {
+func TestRooms_BanningUnknownIDCreatesNoAccount(t *testing.T) {
 	s := newServer(t)
-	ann := s.signUp("ann")
-	if s.setStanding(ann, s.openRoom(ann), "ghost", pb.RoomStanding_BANNED); s.rowsWith("ghost") > 0 {
-		t.Errorf("%d rows name somebody who does not exist", s.rowsWith("ghost"))
+	ann := s.SignUp("ann")
+	if s.setStanding(ann, s.createRoom(ann), "ghost", pb.RoomStanding_BANNED); s.CountRowsWith("ghost") > 0 {
+		t.Errorf("%d rows name somebody who does not exist", s.CountRowsWith("ghost"))
 	}
 }
 
-func TestAnAdminDoesNotEndTheOwnersOffer(t *testing.T) {
+func TestRooms_AdminCannotEndOwnersOffer(t *testing.T) {
 	s := newServer(t)
-	ann, bob, cat := s.signUp("ann"), s.signUp("bob"), s.signUp("cat")
-	room := s.openRoom(ann, "bob", "cat")
+	ann, bob, cat := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat")
+	room := s.createRoom(ann, "bob", "cat")
 	s.appoint(ann, room, bob, pb.RoomStanding_ADMIN)
 	s.setStanding(ann, room, "cat", pb.RoomStanding_ADMIN)
 	s.setStanding(bob, room, "cat", pb.RoomStanding_KIND_UNSPECIFIED)
@@ -194,37 +194,37 @@ func TestAnAdminDoesNotEndTheOwnersOffer(t *testing.T) {
 	}
 }
 
-func TestWhomTheOwnerHasBlockedIsSilentBeforeTheyAreSentOut(t *testing.T) {
+func TestRooms_BlockedUserIsMutedBeforeRemoval(t *testing.T) {
 	s := newServer(t)
-	ann, bob := s.signUp("ann"), s.signUp("bob")
-	room := s.openRoom(ann, "bob")
-	s.block(ann, bob)
-	if _, refused := s.try(bob, "Rooms.Say", &pb.SayRequest{ConversationId: room, Content: say("hello")}); refused == nil {
+	ann, bob := s.SignUp("ann"), s.SignUp("bob")
+	room := s.createRoom(ann, "bob")
+	s.Block(ann, bob)
+	if _, refused := s.Try(bob, "Rooms.Say", &pb.SayRequest{ConversationId: room, Content: textContent("hello")}); refused == nil {
 		t.Error("he speaks")
 	}
 }
 
-func TestNoMethodOfARoomTellsABlockFromABan(t *testing.T) {
+func TestRooms_BlockLooksLikeBan(t *testing.T) {
 	s := newServer(t)
-	ann, bob, eve := s.signUp("ann"), s.signUp("bob"), s.signUp("eve")
-	room := s.openRoom(ann)
-	s.block(ann, bob)
+	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
+	room := s.createRoom(ann)
+	s.Block(ann, bob)
 	s.setStanding(ann, room, "eve", pb.RoomStanding_BANNED)
 	for method, req := range map[string]proto.Message{
-		"Rooms.Say": &pb.SayRequest{ConversationId: room, Content: say("hi")}, "Rooms.People": &pb.RoomPeopleRequest{ConversationId: room},
+		"Rooms.Say": &pb.SayRequest{ConversationId: room, Content: textContent("hi")}, "Rooms.People": &pb.RoomPeopleRequest{ConversationId: room},
 		"Rooms.Change": &pb.ChangeRoomRequest{ConversationId: room}, "Rooms.Dissolve": &pb.DissolveRoomRequest{ConversationId: room},
 	} {
-		_, blocked := s.try(bob, method, req)
-		if _, banned := s.try(eve, method, req); blocked.Msg != banned.Msg {
+		_, blocked := s.Try(bob, method, req)
+		if _, banned := s.Try(eve, method, req); blocked.Msg != banned.Msg {
 			t.Errorf("%s says %q after a block, and %q after a ban", method, blocked.Msg, banned.Msg)
 		}
 	}
 }
 
-func TestRoomsAreCheckedAgainWhenSomebodyTurnsOutToBeAMinor(t *testing.T) {
+func TestRooms_RecheckedAfterCorrectionToMinor(t *testing.T) {
 	s := newServer(t)
-	mia := s.signUp("mia")
-	room := s.openRoom(mia)
+	mia := s.SignUp("mia")
+	room := s.createRoom(mia)
 	var own, guests bool
 	s.Heard = func(e *entity.Event) {
 		if _, ok := e.Body.(*pb.AccessChanged); ok {
@@ -232,7 +232,7 @@ func TestRoomsAreCheckedAgainWhenSomebodyTurnsOutToBeAMinor(t *testing.T) {
 			guests = guests || e.Ref.ID == room && e.Audience.Subscribers
 		}
 	}
-	if s.turnsOutAMinor(mia); !own || !guests {
+	if s.correctToMinor(mia); !own || !guests {
 		t.Errorf("her sessions check again = %v, and those in her room = %v", own, guests)
 	}
 }

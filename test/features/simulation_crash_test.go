@@ -85,7 +85,7 @@ const tableSeeds = 200
 // Each row that a simulation writes must have a key of the declared format. Every table must
 // have had a row, except those of dead letters, because no simulated tell fails permanently, of the
 // journal, which is empty at the end, and of what operators have read or made.
-func TestEveryTableHasTheRowsThatItDeclares(t *testing.T) {
+func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
 	reg, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)

@@ -24,16 +24,16 @@ const (
 	rowBytes = 64
 )
 
-// bounded lists the tables that may grow for a long time, and the reason why they stop.
-var bounded = map[string]string{
+// boundedTables lists the tables that may grow for a long time, and the reason why they stop.
+var boundedTables = map[string]string{
 	"Hidden":       "who deleted a message forgets it when it is gone and they have read 1,024 messages more",
 	"HiddenLately": "the last 64 times of each member of each conversation",
 	"Marked":       "a row for 1,024 messages that its owner has not read, with a byte for 8 of them",
 	"ViewChange":   "two for each time that somebody has come to a channel, but one for each of its events at most",
 }
 
-// kept lists the tables that grow while messages are kept, and the reason.
-var kept = map[string]string{
+// messageTables lists the tables that grow while messages are kept, and the reason.
+var messageTables = map[string]string{
 	"Log HISTORY":     "the messages",
 	"Reaction":        "a part of a message",
 	"ReactionCounts":  "a part of a message",
@@ -65,9 +65,9 @@ func TestSoak(t *testing.T) {
 					t.Errorf("%s never succeeded, so the test proves nothing about its rows", method)
 				}
 			}
-			mayGrow := maps.Clone(bounded)
+			mayGrow := maps.Clone(boundedTables)
 			if keep == 0 {
-				maps.Copy(mayGrow, kept)
+				maps.Copy(mayGrow, messageTables)
 			}
 			compareCensus(t, all[1], all[3], mayGrow)
 		})

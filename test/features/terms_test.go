@@ -11,9 +11,9 @@ import (
 	"kith/actors/policy"
 )
 
-// withTerms returns a server whose terms change an hour and two hours after its start. Only the
+// newServerWithTerms returns a server whose terms change an hour and two hours after its start. Only the
 // second change is material.
-func withTerms(t *testing.T) *server {
+func newServerWithTerms(t *testing.T) *server {
 	s := newServer(t)
 	pol, _ := policy.Profile("chatters")
 	policy.KeyOf("accept_terms").Set(&pol, true)
@@ -33,15 +33,15 @@ func withTerms(t *testing.T) *server {
 	return s
 }
 
-func TestPeopleAcceptTermsAgainAfterAMaterialChange(t *testing.T) {
-	s := withTerms(t)
+func TestTerms_MaterialChangeNeedsAcceptance(t *testing.T) {
+	s := newServerWithTerms(t)
 	alice := caller(1, "alice")
 	required := func() bool {
 		all := do[*pb.RequirementsResponse](s, alice, "Devices.Requirements", &pb.RequirementsRequest{}).Requirements
 		return len(all) == 1 && all[0] == pb.Requirement_ACCEPT_TERMS
 	}
 	accept := func(version uint32) *entity.Error {
-		_, refused := s.try(alice, "Terms.Accept", &pb.AcceptTermsRequest{Version: version})
+		_, refused := s.Try(alice, "Terms.Accept", &pb.AcceptTermsRequest{Version: version})
 		return refused
 	}
 	hour := func() {
@@ -75,8 +75,8 @@ func TestPeopleAcceptTermsAgainAfterAMaterialChange(t *testing.T) {
 	}
 }
 
-func TestTermsShowWhatHasChanged(t *testing.T) {
-	s := withTerms(t)
+func TestTerms_ShowChanges(t *testing.T) {
+	s := newServerWithTerms(t)
 	alice := caller(1, "alice")
 	get := func(language string, version uint32) *pb.GetTermsResponse {
 		return do[*pb.GetTermsResponse](s, alice, "Terms.Get", &pb.GetTermsRequest{Language: language, Version: version})

@@ -10,11 +10,11 @@ import (
 	"kith/actors/policy"
 )
 
-func TestChangesBetweenMessagesDoNotKeepThemFromExpiring(t *testing.T) {
+func TestTimers_ChangesDoNotDelayExpiry(t *testing.T) {
 	s := newServer(t)
-	team, who := s.joined(1)
+	team, who := s.createGroupOfSize(1)
 	do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 3600})
-	seq := s.send(who[0], team, "first")
+	seq := s.Send(who[0], team, "first")
 	for i := range 1200 {
 		req := &pb.ReactRequest{ConversationId: team, Seq: seq}
 		if i%2 == 0 {
@@ -22,8 +22,8 @@ func TestChangesBetweenMessagesDoNotKeepThemFromExpiring(t *testing.T) {
 		}
 		do[*pb.ReactResponse](s, who[0], "Reactions.React", req)
 	}
-	s.send(who[0], team, "second")
-	s.after(2 * time.Hour)
+	s.Send(who[0], team, "second")
+	s.WaitAndSettle(2 * time.Hour)
 	if got := s.texts(who[0], team); len(got) != 0 {
 		t.Errorf("after an hour, the messages are %q", got)
 	}
@@ -31,27 +31,27 @@ func TestChangesBetweenMessagesDoNotKeepThemFromExpiring(t *testing.T) {
 
 // A device is away while messages are deleted automatically. When it returns, it receives
 // their expiry, the other events among them, and the messages that are left.
-func TestWhoWasAwayWhileMessagesExpiredRecovers(t *testing.T) {
+func TestTimers_OfflineDeviceRecoversAfterExpiry(t *testing.T) {
 	s := newServer(t)
-	team, who := s.joined(1)
+	team, who := s.createGroupOfSize(1)
 	ann, ref := who[0], entity.Conversation(1, team)
-	heard := s.send(ann, team, "heard")
+	heard := s.Send(ann, team, "heard")
 	do[*pb.SetAutoDeleteResponse](s, ann, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 3600})
-	s.send(ann, team, "for an hour")
-	s.send(ann, team, "for an hour")
+	s.Send(ann, team, "for an hour")
+	s.Send(ann, team, "for an hour")
 	do[*pb.JoinResponse](s, caller(1, "bob"), "Groups.Join", &pb.JoinRequest{ConversationId: team})
-	s.send(ann, team, "for an hour")
-	s.after(2 * time.Hour)
-	s.send(ann, team, "alive")
+	s.Send(ann, team, "for an hour")
+	s.WaitAndSettle(2 * time.Hour)
+	s.Send(ann, team, "alive")
 
 	pol, _ := policy.Profile("dev")
-	if p := s.reg.Position(s.Rows(), ref, ann, &pol, 1); heard+1 < p.Floor {
+	if p := s.Registry.Position(s.Rows(), ref, ann, &pol, 1); heard+1 < p.Floor {
 		t.Errorf("a device that has received seq %d cannot recover: the floor is %d", heard, p.Floor)
 	}
 	for limit := 1; limit < 8; limit++ {
 		var got []string
 		for at, more := heard, true; more; {
-			page := s.reg.Replay(s.Rows(), ref, ann, &pol, at, limit)
+			page := s.Registry.Replay(s.Rows(), ref, ann, &pol, at, limit)
 			if page.Err != nil || len(page.Events) > limit {
 				t.Fatalf("%d events after %d: %v", len(page.Events), at, page.Err)
 			}
@@ -70,50 +70,50 @@ func TestWhoWasAwayWhileMessagesExpiredRecovers(t *testing.T) {
 	}
 }
 
-func TestMessagesOfAThousandAuthorsExpire(t *testing.T) {
+func TestTimers_MessagesOfManyAuthorsExpire(t *testing.T) {
 	s := newServer(t)
-	team, who := s.joined(1200)
-	s.send(who[0], team, "stays")
+	team, who := s.createGroupOfSize(1200)
+	s.Send(who[0], team, "stays")
 	do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 36000})
 	seq := uint64(1)
 	// Each has read the earlier messages, so their own message counts as their marker.
 	for _, c := range who {
 		do[*pb.MarkReadResponse](s, c, "Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: team, Seq: seq})
-		seq = s.send(c, team, "hi")
+		seq = s.Send(c, team, "hi")
 	}
-	s.after(11 * time.Hour)
+	s.WaitAndSettle(11 * time.Hour)
 	if got := s.texts(who[0], team); strings.Join(got, " ") != "stays" {
 		t.Errorf("after their time there are %d messages: %q", len(got), got)
 	}
 }
 
-func TestWhoChangesTheTimeWithoutSendingCanAlwaysChangeIt(t *testing.T) {
+func TestTimers_UnusedTTLCanAlwaysBeChanged(t *testing.T) {
 	s := newServer(t)
-	team, who := s.joined(1)
+	team, who := s.createGroupOfSize(1)
 	for i := range 100 {
 		do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: uint32(i%2) * 60})
 	}
 	for range 50 { // Each setting leaves no row when its messages have expired.
 		do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 60})
-		s.send(who[0], team, "for a minute")
+		s.Send(who[0], team, "for a minute")
 		do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team})
-		s.send(who[0], team, "stays")
-		s.after(2 * time.Minute)
+		s.Send(who[0], team, "stays")
+		s.WaitAndSettle(2 * time.Minute)
 	}
 	if got := s.texts(who[0], team); len(got) != 50 {
 		t.Errorf("%d messages stay, want 50", len(got))
 	}
 }
 
-func TestNobodyCanKeepTheOtherFromChangingTheTime(t *testing.T) {
+func TestTimers_PeerCannotPreventTTLChange(t *testing.T) {
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
-	ab := s.openDirect(alice, bob)
+	ab := s.OpenDirect(alice, bob)
 	for i := range uint32(64) {
 		do[*pb.SetAutoDeleteResponse](s, bob, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: ab, Seconds: (365 - i) * 86400})
-		s.send(bob, ab, ".")
+		s.Send(bob, ab, ".")
 	}
-	if _, refused := s.try(alice, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: ab}); refused != nil {
+	if _, refused := s.Try(alice, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: ab}); refused != nil {
 		t.Errorf("alice gets %v, want to turn it off", refused)
 	}
 }

@@ -14,58 +14,58 @@ import (
 	"kith/gateway/wire"
 )
 
-// groupIn returns an open group that a member has made in the tribe.
-func (d *discussion) groupIn(maker entity.Caller) uint64 {
+// createTribeGroup returns an open group that a member has made in the tribe.
+func (d *tribeFixture) createTribeGroup(maker entity.Caller) uint64 {
 	return do[*pb.CreateTribeGroupResponse](d.server, maker, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "Corner"}).ConversationId
 }
 
-func TestWhatATribeWithholdsIsWithheldInItsGroups(t *testing.T) {
-	d := newDiscussion(t, 2)
+func TestTribes_RestrictionsApplyInGroups(t *testing.T) {
+	d := newTribeFixture(t, 2)
 	owner, member := d.people[0], d.people[1]
-	group := d.groupIn(member)
+	group := d.createTribeGroup(member)
 	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, Permissions: &pb.Permissions{Send: pb.Role_ADMIN, Withheld: []pb.Right_Kind{pb.Right_SEND_LINKS}}})
-	d.send(member, group, "only posts are for admins")
-	if _, refused := d.try(member, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: say("https://example.com")}); refused == nil {
+	d.Send(member, group, "only posts are for admins")
+	if _, refused := d.Try(member, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: textContent("https://example.com")}); refused == nil {
 		t.Error("a member sends a link in their own group")
 	}
 	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, Permissions: &pb.Permissions{Send: pb.Role_MEMBER}})
-	if _, refused := d.try(member, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "https://example.com"}); refused == nil {
+	if _, refused := d.Try(member, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "https://example.com"}); refused == nil {
 		t.Error("a member lists a link as the name of a group")
 	}
-	if _, refused := d.try(member, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, Announcement: proto.String("https://example.com")}); refused == nil {
+	if _, refused := d.Try(member, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, Announcement: proto.String("https://example.com")}); refused == nil {
 		t.Error("a member announces a link")
 	}
 }
 
-func TestTheOpenGroupsOfATribeAreOpenToItsModerators(t *testing.T) {
-	d := newDiscussion(t, 2)
+func TestTribes_ModeratorsCanEnterOpenGroups(t *testing.T) {
+	d := newTribeFixture(t, 2)
 	owner, maker := d.people[0], d.people[1]
-	group := d.groupIn(maker)
+	group := d.createTribeGroup(maker)
 	remove := &pb.RemoveRequest{ConversationId: group, UserId: owner.User}
 	closeAndRemove := func() {
 		do[*pb.ChangeGroupResponse](d.server, maker, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, JoinRule: pb.JoinRule_INVITED})
 		do[*pb.RemoveResponse](d.server, maker, "Groups.Remove", remove)
 	}
 	d.joins(owner.User, group)
-	if _, refused := d.try(maker, "Groups.Remove", remove); refused == nil {
+	if _, refused := d.Try(maker, "Groups.Remove", remove); refused == nil {
 		t.Fatal("a moderator is removed, and could come back at once")
 	}
 	closeAndRemove()
 	do[*pb.ChangeGroupResponse](d.server, maker, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, JoinRule: pb.JoinRule_OPEN})
 	d.joins(owner.User, group)
-	do[*pb.RevokeResponse](d.server, owner, "Messages.Revoke", &pb.RevokeRequest{ConversationId: group, Seq: d.send(maker, group, "abuse")})
-	seq := d.send(maker, group, "private")
+	do[*pb.RevokeResponse](d.server, owner, "Messages.Revoke", &pb.RevokeRequest{ConversationId: group, Seq: d.Send(maker, group, "abuse")})
+	seq := d.Send(maker, group, "private")
 	closeAndRemove()
-	if _, refused := d.try(owner, "Groups.Join", &pb.JoinRequest{ConversationId: group}); refused == nil {
+	if _, refused := d.Try(owner, "Groups.Join", &pb.JoinRequest{ConversationId: group}); refused == nil {
 		t.Error("a moderator enters a closed group")
 	}
-	if _, refused := d.try(owner, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, PlaceId: group, Seq: seq, Reason: pb.CaseReport_SPAM}); refused == nil {
+	if _, refused := d.Try(owner, "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, PlaceId: group, Seq: seq, Reason: pb.CaseReport_SPAM}); refused == nil {
 		t.Error("a moderator who was removed gets a message with its files by reporting it to themselves")
 	}
 }
 
-func TestAMemberGivesUpWhatARoleAllowsButNotWhatItDenies(t *testing.T) {
-	d := newDiscussion(t, 2)
+func TestTribes_MemberCanDropGrantsButNotDenials(t *testing.T) {
+	d := newTribeFixture(t, 2)
 	owner, bob := d.people[0], d.people[1]
 	quiet := do[*pb.CreateCustomRoleResponse](d.server, owner, "Groups.CreateRole", &pb.CreateCustomRoleRequest{ConversationId: d.tribe, Name: "quiet", Allows: []pb.Right_Kind{pb.Right_DELETE_MESSAGES}, Denies: []pb.Right_Kind{pb.Right_SEND_LINKS}}).RoleId
 	do[*pb.AssignRolesResponse](d.server, owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: bob.User, Give: []uint32{1, quiet}})
@@ -80,19 +80,19 @@ func TestAMemberGivesUpWhatARoleAllowsButNotWhatItDenies(t *testing.T) {
 }
 
 // A sync counts its questions, so a tribe must not add any.
-func TestSomebodyInManyBusyTribesCanSync(t *testing.T) {
-	d := newDiscussion(t, 25)
-	d.limit("query_asks", 200)
+func TestTribes_MemberOfManyBusyTribesCanSync(t *testing.T) {
+	d := newTribeFixture(t, 25)
+	d.SetLimit("query_asks", 200)
 	reader := d.people[24]
 	tribes := []uint64{d.tribe}
 	for i := range 7 {
-		d.found(fmt.Sprint("Tribe ", strings.Repeat("a", i+1)))
+		d.createTribeWithPost(fmt.Sprint("Tribe ", strings.Repeat("a", i+1)))
 		tribes = append(tribes, d.tribe)
 	}
 	token := do[*pb.SyncResponse](d.server, reader, "Dialogs.Sync", &pb.SyncRequest{}).Token
 	for _, tribe := range tribes {
 		for _, author := range d.people[1:21] {
-			d.send(author, tribe, "canary")
+			d.Send(author, tribe, "canary")
 		}
 	}
 	synced := do[*pb.SyncResponse](d.server, reader, "Dialogs.Sync", &pb.SyncRequest{Token: token})
@@ -102,31 +102,31 @@ func TestSomebodyInManyBusyTribesCanSync(t *testing.T) {
 	}
 }
 
-func TestABanThatDeletesMessagesDeletesThemEverywhereInTheTribe(t *testing.T) {
-	d := newDiscussion(t, 3)
+func TestTribes_BanDeletesMessagesEverywhere(t *testing.T) {
+	d := newTribeFixture(t, 3)
 	for range 45 {
-		d.publish(say("news"))
-		d.send(d.people[1], d.thread, "canary")
-		d.send(d.people[2], d.thread, "stays")
+		d.publish(textContent("news"))
+		d.Send(d.people[1], d.thread, "canary")
+		d.Send(d.people[2], d.thread, "stays")
 	}
 	group := do[*pb.CreateTribeGroupResponse](d.server, d.people[1], "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "chat"}).ConversationId
-	d.enter(d.people[2], group)
-	d.send(d.people[1], group, "canary")
+	d.Join(d.people[2], group)
+	d.Send(d.people[1], group, "canary")
 	ban := &pb.RemoveRequest{ConversationId: d.tribe, UserId: d.people[1].User, DeleteMessages: true}
-	if _, refused := d.try(d.people[2], "Groups.Remove", ban); refused == nil || d.rowsWith("canary") != 46 {
-		t.Fatalf("a member's attempt: %v, and %d comments are left", refused, d.rowsWith("canary"))
+	if _, refused := d.Try(d.people[2], "Groups.Remove", ban); refused == nil || d.CountRowsWith("canary") != 46 {
+		t.Fatalf("a member's attempt: %v, and %d comments are left", refused, d.CountRowsWith("canary"))
 	}
 	do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", ban)
-	if d.after(time.Second); d.rowsWith("canary") != 0 || d.rowsWith("stays") != 45 {
-		t.Errorf("%d of their comments are left, and %d of another member's 45", d.rowsWith("canary"), d.rowsWith("stays"))
+	if d.WaitAndSettle(time.Second); d.CountRowsWith("canary") != 0 || d.CountRowsWith("stays") != 45 {
+		t.Errorf("%d of their comments are left, and %d of another member's 45", d.CountRowsWith("canary"), d.CountRowsWith("stays"))
 	}
 }
 
-func TestTheGroupsAndCasesOfATribeHaveLimits(t *testing.T) {
-	d := newDiscussion(t, 12)
+func TestTribes_GroupsAndCasesAreLimited(t *testing.T) {
+	d := newTribeFixture(t, 12)
 	until := func(who entity.Caller, method string, req func() proto.Message) (done int) {
 		for ; done <= 60; done++ {
-			if _, refused := d.try(who, method, req()); refused != nil {
+			if _, refused := d.Try(who, method, req()); refused != nil {
 				break
 			}
 		}
@@ -139,10 +139,10 @@ func TestTheGroupsAndCasesOfATribeHaveLimits(t *testing.T) {
 	open := func() uint32 {
 		return do[*pb.ListReportsResponse](d.server, d.people[0], "Reports.List", &pb.ListReportsRequest{ConversationId: d.tribe}).Open
 	}
-	d.limit("max_reports_per_day", 200)
+	d.SetLimit("max_reports_per_day", 200)
 	for i, accused := range d.people[1:] {
 		until(d.people[1+(i+1)%11], "Reports.Send", func() proto.Message {
-			return &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.send(accused, d.tribe, "spam"), Reason: 1}
+			return &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.Send(accused, d.tribe, "spam"), Reason: 1}
 		})
 		if want := uint32(min(50*(i+1), 500)); open() != want {
 			t.Fatalf("after reports about %d people there are %d cases, want %d", i+1, open(), want)
@@ -150,80 +150,80 @@ func TestTheGroupsAndCasesOfATribeHaveLimits(t *testing.T) {
 	}
 }
 
-func TestABanReachesTheGroupsOfSomebodyWhoHasLeftJustInTime(t *testing.T) {
-	d := newDiscussion(t, 2)
+func TestTribes_BanReachesGroupsAfterLeaving(t *testing.T) {
+	d := newTribeFixture(t, 2)
 	ann, eve := d.people[0], d.people[1]
 	group := do[*pb.CreateTribeGroupResponse](d.server, ann, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "crew"}).ConversationId
-	d.enter(eve, group)
-	photo := d.picture(ann)
+	d.Join(eve, group)
+	photo := d.uploadImage(ann)
 	seq := do[*pb.SendResponse](d.server, ann, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: photo}).Seq
 	do[*pb.LeaveResponse](d.server, eve, "Groups.Leave", &pb.LeaveRequest{ConversationId: d.tribe})
 	fetch := &pb.LocateFileRequest{File: &pb.FilePlace{Ref: photo.GetImage().Media.Ref, ConversationId: group, Seq: seq}}
-	if out := d.callInside(eve, "Files.Locate", fetch); out.Err != nil {
+	if out := d.CallInternal(eve, "Files.Locate", fetch); out.Err != nil {
 		t.Fatal(out.Err)
 	}
 	d.ban(eve)
-	if d.callInside(eve, "Files.Locate", fetch).Err == nil {
+	if d.CallInternal(eve, "Files.Locate", fetch).Err == nil {
 		t.Error("they still fetch the pictures of the tribe's group")
 	}
 }
 
-func TestRepeatedBansGoThroughTheThreadsOnce(t *testing.T) {
+func TestTribes_RepeatedBansScanThreadsOnce(t *testing.T) {
 	const threads = 120
-	d := newDiscussion(t, 2)
+	d := newTribeFixture(t, 2)
 	for range threads {
-		d.publish(say("hello"))
-		d.send(d.people[1], d.thread, "canary")
+		d.publish(textContent("hello"))
+		d.Send(d.people[1], d.thread, "canary")
 	}
-	before := d.told(d.tribe)
+	before := d.countTells(d.tribe)
 	for range 10 {
 		do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: d.tribe, UserId: d.people[1].User, DeleteMessages: true})
 	}
-	d.after(time.Second)
-	if n := d.told(d.tribe) - before; n > 3*threads || d.rowsWith("canary") > 0 { // Each comment also takes a notice back.
-		t.Errorf("the tribe has sent %d tells for %d threads, and %d comments are left", n, threads, d.rowsWith("canary"))
+	d.WaitAndSettle(time.Second)
+	if n := d.countTells(d.tribe) - before; n > 3*threads || d.CountRowsWith("canary") > 0 { // Each comment also takes a notice back.
+		t.Errorf("the tribe has sent %d tells for %d threads, and %d comments are left", n, threads, d.CountRowsWith("canary"))
 	}
 }
 
-// told counts all tells that a conversation has ever sent.
-func (s *server) told(conversation uint64) (n uint64) {
-	if err := s.reg.Dump(s.Rows(), entity.Conversation(1, conversation), "OutboxHead", nil, func(row entity.DumpedRow) bool {
+// countTells counts all tells that a conversation has ever sent.
+func (s *server) countTells(conversation uint64) (n uint64) {
+	if err := s.Registry.Dump(s.Rows(), entity.Conversation(1, conversation), "OutboxHead", nil, func(row entity.DumpedRow) bool {
 		n = row.Row.(*pb.OutboxHead).Number
 		return false
 	}); err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	return n
 }
 
-func TestBansLookAtEachMessageOnceAndAtFewBytesInAStep(t *testing.T) {
+func TestTribes_BanScansMessagesOnceInSmallSteps(t *testing.T) {
 	s := newServer(t)
-	team, all := s.joined(2)
-	owner, early, late := all[0], all[1], s.signUp("late")
-	s.send(early, team, "canary")
+	team, all := s.createGroupOfSize(2)
+	owner, early, late := all[0], all[1], s.SignUp("late")
+	s.Send(early, team, "canary")
 	for range 800 { // 9 MiB
-		s.send(owner, team, strings.Repeat("港", 4000))
+		s.Send(owner, team, strings.Repeat("港", 4000))
 	}
-	s.enter(late, team)
-	s.send(late, team, "canary")
+	s.Join(late, team)
+	s.Send(late, team, "canary")
 	tellsOfBan := func(of entity.Caller) uint64 {
-		before := s.told(team)
+		before := s.countTells(team)
 		do[*pb.RemoveResponse](s, owner, "Groups.Remove", &pb.RemoveRequest{ConversationId: team, UserId: of.User, DeleteMessages: true})
-		return s.told(team) - before
+		return s.countTells(team) - before
 	}
 	first, newcomer, repeated := tellsOfBan(early), tellsOfBan(late), tellsOfBan(early)
 	do[*pb.UnbanResponse](s, owner, "Groups.Unban", &pb.UnbanRequest{ConversationId: team, UserId: early.User})
-	s.enter(early, team)
-	s.send(early, team, "canary")
-	if returned := tellsOfBan(early); first < 9 || max(newcomer, repeated, returned) > 3 || s.rowsWith("canary") > 0 {
+	s.Join(early, team)
+	s.Send(early, team, "canary")
+	if returned := tellsOfBan(early); first < 9 || max(newcomer, repeated, returned) > 3 || s.CountRowsWith("canary") > 0 {
 		t.Errorf("a first ban took %d tells, one of a newcomer %d, a repeated one %d, one after a return %d; %d messages are left",
-			first, newcomer, repeated, returned, s.rowsWith("canary"))
+			first, newcomer, repeated, returned, s.CountRowsWith("canary"))
 	}
 }
 
-func TestABlockHidesLikesPinsAndAttributesInATribe(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestTribes_BlockHidesLikesPinsAndAttributes(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	post := p.say("bob", tribe, "mine")
 	p.run("ann", "Reactions.React", `conversation_id: %d seq: %d emoji: "❤"`, tribe, post)
 	p.run("ann", "Pins.Pin", "conversation_id: %d seq: %d", tribe, post)
@@ -240,24 +240,24 @@ func TestABlockHidesLikesPinsAndAttributesInATribe(t *testing.T) {
 	}
 }
 
-func TestWhoWalksIntoATribeIsNobodysAcquaintance(t *testing.T) {
-	d := newDiscussion(t, 3)
+func TestTribes_JoiningMakesNoAcquaintance(t *testing.T) {
+	d := newTribeFixture(t, 3)
 	ann, bob, eve := d.people[0], d.people[1], d.people[2]
 	chat := do[*pb.CreateTribeGroupResponse](d.server, ann, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "chat"}).ConversationId
-	d.enter(eve, chat)
+	d.Join(eve, chat)
 	if d.card(eve, bob, d.tribe).MayWrite || d.card(eve, ann, chat).MayWrite {
 		t.Error("she may write to the members of an open tribe, or of its open group")
 	}
 	for _, via := range []uint64{d.tribe, chat} {
-		if got := do[*pb.InviteAllResponse](d.server, eve, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: d.club(eve), Via: via}); slices.Contains(got.UserIds, ann.User) {
+		if got := do[*pb.InviteAllResponse](d.server, eve, "Groups.InviteAll", &pb.InviteAllRequest{ConversationId: d.createClosedGroup(eve), Via: via}); slices.Contains(got.UserIds, ann.User) {
 			t.Errorf("she adds %v to a group, want only invitations", got.UserIds)
 		}
 	}
 	do[*pb.ChangeGroupResponse](d.server, ann, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, JoinRule: pb.JoinRule_INVITED})
-	kim := d.signUp("kim")
+	kim := d.SignUp("kim")
 	d.invite(ann, d.tribe, kim.User)
-	d.enter(kim, d.tribe)
-	d.enter(kim, chat)
+	d.Join(kim, d.tribe)
+	d.Join(kim, chat)
 	if d.card(eve, ann, d.tribe).MayWrite || d.card(ann, eve, d.tribe).MayWrite || d.card(eve, ann, chat).MayWrite {
 		t.Error("to close the tribe makes acquaintances of those who have walked in")
 	}
@@ -266,18 +266,18 @@ func TestWhoWalksIntoATribeIsNobodysAcquaintance(t *testing.T) {
 	}
 }
 
-func TestTheAnnouncementOfATribeIsNotForStrangers(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestTribes_AnnouncementIsHiddenFromStrangers(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	p.run("ann", "Groups.Change", `conversation_id: %d announcement: "tulips"`, tribe)
-	p.signUp("zoe")
+	p.SignUp("zoe")
 	for who, want := range map[string]string{"bob": "tulips", "zoe": ""} {
 		if got := p.run(who, "Groups.Get", "conversation_id: %d", tribe).(*pb.GetGroupResponse).Announcement; got != want {
 			t.Errorf("%s reads %q, want %q", who, got, want)
 		}
 	}
 	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
-	if p.after(400 * 24 * time.Hour); p.rowsWith("tulips") > 0 {
-		t.Errorf("%d rows have it after the end of the tribe", p.rowsWith("tulips"))
+	if p.WaitAndSettle(400 * 24 * time.Hour); p.CountRowsWith("tulips") > 0 {
+		t.Errorf("%d rows have it after the end of the tribe", p.CountRowsWith("tulips"))
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // Typing signals are limited in frequency, but the end of typing must always be shown.
-func TestOnlyWhoStopsTypingEndsAState(t *testing.T) {
+func TestTyping_OnlyIdleEndsActivity(t *testing.T) {
 	reg, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)
@@ -23,13 +23,13 @@ func TestOnlyWhoStopsTypingEndsAState(t *testing.T) {
 	}
 }
 
-func TestWhoIsBlockedSeesNoTypingInAGroup(t *testing.T) {
+func TestTyping_HiddenFromBlockedUserInGroup(t *testing.T) {
 	s := newServer(t)
-	ann, bob, cid := s.signUp("ann"), s.signUp("bob"), s.signUp("cid")
-	group := s.openGroup(ann)
-	s.enter(bob, group)
-	s.enter(cid, group)
-	s.block(ann, bob)
+	ann, bob, cid := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cid")
+	group := s.CreateGroup(ann)
+	s.Join(bob, group)
+	s.Join(cid, group)
+	s.Block(ann, bob)
 	var heard []uint64
 	s.Heard = func(e *entity.Event) { heard = append(heard, e.Audience.Users...) }
 	do[*pb.TypeResponse](s, ann, "Typing.Type", &pb.TypeRequest{ConversationId: group})

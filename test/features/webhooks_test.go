@@ -14,7 +14,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestTheGuideListsWhatWebhooksSend(t *testing.T) {
+func TestWebhooks_GuideListsAllEvents(t *testing.T) {
 	reg, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)
@@ -38,18 +38,18 @@ func TestTheGuideListsWhatWebhooksSend(t *testing.T) {
 }
 
 // The back end can warn whoever stays away, and learns when they are gone. Without a webhook the id is not kept.
-func TestAWebhookHearsOfIdleAccounts(t *testing.T) {
+func TestWebhooks_ReportIdleAccounts(t *testing.T) {
 	const month = 30 * 24 * time.Hour
 	for _, followed := range []bool{true, false} {
 		s, ann := newServer(t), caller(1, "annabel")
 		s.Outside("Accounts.Record", &pb.RecordErasureResponse{Followed: followed})
-		s.limit("account_idle_kept", month)
-		s.callInside(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
+		s.SetLimit("account_idle_kept", month)
+		s.CallInternal(ann, "Devices.Connect", &pb.ConnectDeviceRequest{})
 		for _, want := range []string{"account.idle annabel", "account.erased annabel"} {
 			s.moveTime(month * 6 / 10)
 			var shown []string
 			for seq := range uint64(10) {
-				if got := s.callInside(ann, "Webhooks.ShowAccount", &pb.ShowAccountWebhookRequest{Seq: seq}).Reply.(*pb.ShowWebhookResponse); got.Event != nil {
+				if got := s.CallInternal(ann, "Webhooks.ShowAccount", &pb.ShowAccountWebhookRequest{Seq: seq}).Reply.(*pb.ShowWebhookResponse); got.Event != nil {
 					shown = append(shown, got.Type+" "+got.UserId)
 				}
 			}
@@ -57,18 +57,18 @@ func TestAWebhookHearsOfIdleAccounts(t *testing.T) {
 				t.Errorf("the webhook gets %q, want %q", got, want)
 			}
 		}
-		if rows := s.rowsWith("annabel"); (rows > 0) != followed {
+		if rows := s.CountRowsWith("annabel"); (rows > 0) != followed {
 			t.Errorf("with a webhook: %v; %d rows have the id", followed, rows)
 		}
 	}
 }
 
-func TestAWebhookLearnsWhereAPostIsAndForWhom(t *testing.T) {
-	p := newPocket(t)
-	tribe := p.tribe()
+func TestWebhooks_PostHasLocationAndAudience(t *testing.T) {
+	p := newPushFixture(t)
+	tribe := p.createJoinedTribe()
 	want := func(when string, in, seq uint64, setting string) {
 		t.Helper()
-		got := p.delivered(in, seq).GetSetting()
+		got := p.webhookPayload(in, seq).GetSetting()
 		if said := fmt.Sprint(got.GetType(), got.GetUnder() == tribe, got.GetPost(), got.GetReaders()); said != setting {
 			t.Errorf("%s: the webhook learns %s, want %s", when, said, setting)
 		}
@@ -87,30 +87,30 @@ func TestAWebhookLearnsWhereAPostIsAndForWhom(t *testing.T) {
 	want("its comment", thread, comment, fmt.Sprint("THREAD true ", public, " MEMBERS"))
 }
 
-func (p *pocket) delivered(in, seq uint64) *pb.ShowWebhookResponse {
-	return serverCalls[*pb.ShowWebhookResponse](p.server, entity.Caller{Tenant: 1}, &pb.ShowWebhookRequest{ConversationId: in, Seq: seq})
+func (p *pushFixture) webhookPayload(in, seq uint64) *pb.ShowWebhookResponse {
+	return doAsServer[*pb.ShowWebhookResponse](p.server, entity.Caller{Tenant: 1}, &pb.ShowWebhookRequest{ConversationId: in, Seq: seq})
 }
 
-func TestAWebhookQuotesNothingThatIsForFewerThanTheReply(t *testing.T) {
-	p := newPocket(t)
-	tribe, group := p.tribe(), p.group
+func TestWebhooks_OmitQuoteWithNarrowerAudience(t *testing.T) {
+	p := newPushFixture(t)
+	tribe, group := p.createJoinedTribe(), p.group
 	for in, readers := range map[uint64]string{tribe: "readers {kind: PUBLIC}", group: ""} {
 		reply := p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "yes"}} reply {seq: %d} %s`, in, p.say("ann", in, "tulips"), readers).(*pb.SendResponse).Seq
-		if body := string(p.delivered(in, reply).Event.Body); strings.Contains(body, "tulips") != (in == group) || !strings.Contains(body, "yes") {
+		if body := string(p.webhookPayload(in, reply).Event.Body); strings.Contains(body, "tulips") != (in == group) || !strings.Contains(body, "yes") {
 			t.Errorf("a reply with %q is delivered as %q", readers, body)
 		}
 	}
 }
 
-func TestAWebhookSaysWhoHasNotGotAnEditedMessage(t *testing.T) {
-	p := newPocket(t)
-	chat := p.openDirect(caller(1, "ann"), caller(1, "bob"))
+func TestWebhooks_EditListsExcludedUsers(t *testing.T) {
+	p := newPushFixture(t)
+	chat := p.OpenDirect(caller(1, "ann"), caller(1, "bob"))
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
 	unheard := p.say("ann", chat, "one")
 	p.run("bob", "Privacy.Unblock", `user_id: "ann"`)
 	edit := p.say("ann", chat, "two") + 1
 	p.run("ann", "Messages.Edit", `conversation_id: %d seq: %d content {text {text: "three"}}`, chat, unheard)
-	if got := p.delivered(chat, edit); got.Type != "message.edited" || !slices.Equal(got.HiddenFrom, []string{"bob"}) {
+	if got := p.webhookPayload(chat, edit); got.Type != "message.edited" || !slices.Equal(got.HiddenFrom, []string{"bob"}) {
 		t.Errorf("%s is hidden from %q, want from bob", got.Type, got.HiddenFrom)
 	}
 }
