@@ -96,6 +96,7 @@ func (s *server) correctToAdult(c entity.Caller) {
 }
 
 func TestAges_FalseAgePreventsNewContactWithMinor(t *testing.T) {
+	t.Parallel()
 	for name, lay := range accessGrants {
 		for _, tie := range relationships {
 			s, kim, eve := newFalseAgeServer(t)
@@ -118,6 +119,7 @@ func TestAges_FalseAgePreventsNewContactWithMinor(t *testing.T) {
 }
 
 func TestAges_ImportDoesNotUndoFalseAge(t *testing.T) {
+	t.Parallel()
 	s, kim, eve := newFalseAgeServer(t)
 	s.befriendIfHeard(eve, kim)
 	s.correctToAdult(eve)
@@ -128,6 +130,7 @@ func TestAges_ImportDoesNotUndoFalseAge(t *testing.T) {
 }
 
 func TestAges_FalseAgeExemptsFriendsAdultsAndSuccessors(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(s *server, kim, eve entity.Caller){
 		"kim asks":      func(s *server, kim, eve entity.Caller) { s.befriendIfHeard(kim, eve) },
 		"kim is of age": func(s *server, _, _ entity.Caller) { s.WaitAndSettle(600 * 24 * time.Hour) },
@@ -149,6 +152,7 @@ func TestAges_FalseAgeExemptsFriendsAdultsAndSuccessors(t *testing.T) {
 }
 
 func TestAges_FalseAgeModeratorGivesMinorNoAddress(t *testing.T) {
+	t.Parallel()
 	s, kim, eve := newFalseAgeServer(t)
 	s.befriendIfHeard(eve, kim)
 	s.correctToAdult(eve)

@@ -25,6 +25,7 @@ func newServerWithAges(t *testing.T) *server {
 }
 
 func TestAges_AdultStrangerCannotFindOrBefriendChild(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	kim, _ := s.declareAge("kim", "2011-06-15")
 	mia, _ := s.declareAge("mia", "2011-01-02")
@@ -46,6 +47,7 @@ func TestAges_AdultStrangerCannotFindOrBefriendChild(t *testing.T) {
 }
 
 func TestAges_ChildLocksNoDeviceOfSameName(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	_, child := s.declareAge("kim", "2022-06-15")
 	if _, adult := s.declareAge("ann", "1980-01-02"); !child || adult {
@@ -76,6 +78,7 @@ func (s *server) contacts(of entity.Caller) (all []entity.Caller) {
 }
 
 func TestAges_AutoAcceptedFriendsCannotFreezeAccount(t *testing.T) {
+	t.Parallel()
 	for rule, want := range map[pb.FriendRules_Rule]bool{pb.FriendRules_AT_ONCE: false, pb.FriendRules_CONFIRM: true} {
 		s := newServerWithAges(t)
 		ann, _ := s.declareAge("ann", adult)
@@ -93,6 +96,7 @@ func TestAges_AutoAcceptedFriendsCannotFreezeAccount(t *testing.T) {
 }
 
 func TestAges_ReportsFreezeAccountOnce(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	ann, _ := s.declareAge("ann", adult)
 	all := s.contacts(ann)
@@ -108,6 +112,7 @@ func TestAges_ReportsFreezeAccountOnce(t *testing.T) {
 }
 
 func TestAges_FormerContactsCannotFreezeAccount(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	ann, _ := s.declareAge("ann", adult)
 	all := s.contacts(ann)
@@ -120,6 +125,7 @@ func TestAges_FormerContactsCannotFreezeAccount(t *testing.T) {
 }
 
 func TestAges_LaterReportsKeepEarlierOnes(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	kim, _ := s.declareAge("kim", adult)
 	teacher := s.SignUp("teacher")
@@ -137,6 +143,7 @@ func TestAges_LaterReportsKeepEarlierOnes(t *testing.T) {
 }
 
 func TestAges_CorrectionOverridesWrongToken(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	kim := caller(1, "kim")
 	connect := &pb.ConnectDeviceRequest{BirthDate: 19900102}
@@ -148,6 +155,7 @@ func TestAges_CorrectionOverridesWrongToken(t *testing.T) {
 }
 
 func TestAges_ConfirmationOverridesLaterToken(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	kim, _ := s.declareAge("kim", "2011-06-15")
 	do[*pb.CorrectAgeResponse](s, moderator, "Ages.Correct", &pb.CorrectAgeRequest{UserId: "kim", BirthDate: "2011-06-15"})
@@ -157,6 +165,7 @@ func TestAges_ConfirmationOverridesLaterToken(t *testing.T) {
 }
 
 func TestAges_ErasedChildIsRefusedOnOwnDeviceOnly(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	kim, again := caller(1, "kim"), caller(1, "kim2")
 	kim.Device, again.Device = "4f1c09b27ad3e865", "4f1c09b27ad3e865"
@@ -173,6 +182,7 @@ func TestAges_ErasedChildIsRefusedOnOwnDeviceOnly(t *testing.T) {
 }
 
 func TestAges_CorrectionToMinorEndsTiesWithStrangers(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	kim, _ := s.declareAge("kim", adult)
 	asker, _ := s.declareAge("asker", adult)
@@ -199,6 +209,7 @@ func TestAges_CorrectionToMinorEndsTiesWithStrangers(t *testing.T) {
 }
 
 func TestAges_AutoAcceptedFriendsAreStrangersToMinor(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	kim, _ := s.declareAge("kim", adult)
 	aunt, _ := s.declareAge("aunt", adult)
@@ -223,6 +234,7 @@ func (s *server) friends(c entity.Caller) []*pb.Friend {
 }
 
 func TestAges_FalseAgeEndsFriendshipsWithMinors(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	eve, _ := s.declareAge("eve", "2011-06-15")
 	kim, _ := s.declareAge("kim", "2011-06-15")
@@ -244,6 +256,7 @@ func TestAges_FalseAgeEndsFriendshipsWithMinors(t *testing.T) {
 func (s *server) failQueriesTo(c entity.Caller) { s.Queried = failingReader{s.Rows(), c.Ref()} }
 
 func TestAges_UnreachableMinorIsNotAssumedAdult(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	eve, _ := s.declareAge("eve", "2011-06-15")
 	kim, _ := s.declareAge("kim", "2011-06-15")
@@ -272,6 +285,7 @@ func (s *server) followers(of entity.Caller) []string {
 }
 
 func TestAges_CorrectionToMinorRemovesUnknownFollowers(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	kim, _ := s.declareAge("kim", adult)
 	for i := range 60 { // More than one page of requests, and of followers.
@@ -290,6 +304,7 @@ func TestAges_CorrectionToMinorRemovesUnknownFollowers(t *testing.T) {
 }
 
 func TestAges_FalseAgeEndsFollowingOfMinors(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	eve, _ := s.declareAge("eve", "2011-06-15")
 	kim, _ := s.declareAge("kim", "2011-06-15")
@@ -308,6 +323,7 @@ func TestAges_FalseAgeEndsFollowingOfMinors(t *testing.T) {
 }
 
 func TestAges_TokenMarksMinorWithoutAgePrompt(t *testing.T) {
+	t.Parallel()
 	s, kim := newServer(t), caller(1, "kim")
 	for _, c := range []struct {
 		born uint32

@@ -57,7 +57,7 @@ var relationships = []relationship{
 	}},
 	{"answered group", func(s *server, from, to entity.Caller) func() bool {
 		group := s.createClosedGroup(from, to.User)
-		s.Try(to, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: textContent("answer")})
+		s.Try(to, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: pb.TextContent("answer")})
 		return s.isIn(to, group)
 	}},
 	{"group without another tie", func(s *server, from, to entity.Caller) func() bool {
@@ -92,7 +92,7 @@ func (s *server) befriendIfHeard(from, to entity.Caller) {
 func (s *server) chatWith(from, to entity.Caller, answers bool) (stands func() bool) {
 	chat := do[*pb.OpenDirectResponse](s, from, "Directs.Open", &pb.OpenDirectRequest{UserId: to.User}).ConversationId
 	if s.Send(from, chat, "before"); answers {
-		s.Try(to, "Messages.Send", &pb.SendRequest{ConversationId: chat, Content: textContent("answer")})
+		s.Try(to, "Messages.Send", &pb.SendRequest{ConversationId: chat, Content: pb.TextContent("answer")})
 	}
 	return func() bool {
 		s.Send(from, chat, "afterwards")
@@ -149,6 +149,7 @@ func (c ageCorrection) mayEnd() bool {
 }
 
 func TestAges_CorrectionKeepsOnlyAllowedTies(t *testing.T) {
+	t.Parallel()
 	for _, ages := range [][2]int{{45, 17}, {45, 13}, {17, 13}, {15, 13}, {13, 17}, {15, 45}, {17, 45}} {
 		for _, tie := range relationships {
 			s := newServerWithAges(t)
@@ -168,6 +169,7 @@ func TestAges_CorrectionKeepsOnlyAllowedTies(t *testing.T) {
 }
 
 func TestAges_FalseAgeRemovesMinorFollowers(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	eve, _ := s.declareAge("eve", "2011-06-15")
 	kim, _ := s.declareAge("kim", "2011-06-15")
@@ -184,6 +186,7 @@ func TestAges_FalseAgeRemovesMinorFollowers(t *testing.T) {
 }
 
 func TestAges_FalseAgeRemovesOnlyAddedSilentMinors(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	eve, _ := s.declareAge("eve", "2011-06-15")
 	kim, _ := s.declareAge("kim", "2011-06-15")
@@ -200,6 +203,7 @@ func TestAges_FalseAgeRemovesOnlyAddedSilentMinors(t *testing.T) {
 }
 
 func TestAges_ComingOfAgeIsNoFalseAge(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	date := s.Now().AddDate(-18, 0, 1)
 	eve, _ := s.declareAge("eve", date.Format("2006-01-02"))
@@ -213,6 +217,7 @@ func TestAges_ComingOfAgeIsNoFalseAge(t *testing.T) {
 }
 
 func TestAges_FalseAgeCountsAfterFalseBirthday(t *testing.T) {
+	t.Parallel()
 	for _, days := range []int{0, 40} {
 		for _, by := range []string{"operator", "token"} {
 			for _, honest := range []bool{false, true} {
@@ -240,6 +245,7 @@ func TestAges_FalseAgeCountsAfterFalseBirthday(t *testing.T) {
 }
 
 func TestAges_FalseAgeEndsInvitationsOfFormerFriends(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	eve, _ := s.declareAge("eve", "2011-06-15")
 	kim, _ := s.declareAge("kim", "2011-06-15")
@@ -256,6 +262,7 @@ func TestAges_FalseAgeEndsInvitationsOfFormerFriends(t *testing.T) {
 }
 
 func TestAges_UndeliveredInvitationAdmitsNoMinor(t *testing.T) {
+	t.Parallel()
 	for _, when := range []string{"never", "before the invitation", "after the invitation"} {
 		s := newServerWithAges(t)
 		eve, _ := s.declareAge("eve", "2011-06-15")

@@ -47,6 +47,7 @@ func (g *albumFixture) canFetchTribeFile(who entity.Caller, ref string) bool {
 }
 
 func TestAlbums_ReportNamesUploaderAndKeepsImage(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 4)
 	uploader, reporter := g.people[2], g.people[3]
 	g.createFriendsAlbum(uploader, reporter) // No moderator sees it.
@@ -80,6 +81,7 @@ func TestAlbums_ReportNamesUploaderAndKeepsImage(t *testing.T) {
 }
 
 func TestAlbums_CannotReportInvisibleItem(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 4)
 	g.add(g.people[2], 1)
 	do[*pb.BlockResponse](g.server, g.people[2], "Privacy.Block", &pb.BlockRequest{UserId: g.people[3].User})
@@ -91,6 +93,7 @@ func TestAlbums_CannotReportInvisibleItem(t *testing.T) {
 }
 
 func TestAlbums_BlockHidesNoItemFromCreator(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	maker, troll := g.people[1], g.people[2]
 	g.add(troll, 1)
@@ -101,6 +104,7 @@ func TestAlbums_BlockHidesNoItemFromCreator(t *testing.T) {
 }
 
 func TestAlbums_RestrictedAlbumLeadsNoStrangerToMinor(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 5)
 	maker, minor, stranger, friend := g.people[1], g.people[2], g.people[3], g.people[4]
 	g.createFriendsAlbum(minor, stranger, friend)
@@ -115,6 +119,7 @@ func TestAlbums_RestrictedAlbumLeadsNoStrangerToMinor(t *testing.T) {
 }
 
 func TestAlbums_TrollsCannotEmptyPaddedAlbum(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 6)
 	g.add(g.people[1], 40)
 	for _, troll := range g.people[2:] {
@@ -136,6 +141,7 @@ func TestAlbums_TrollsCannotEmptyPaddedAlbum(t *testing.T) {
 }
 
 func TestAlbums_RemovalRequestsEndWithinMinimumLimits(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	g.add(g.people[2], 100)
 	g.add(g.people[1], 400)
@@ -156,6 +162,7 @@ func TestAlbums_RemovalRequestsEndWithinMinimumLimits(t *testing.T) {
 }
 
 func TestAlbums_ItemsAreErasedWithCreator(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	g.add(g.people[2], 3)
 	g.DeleteAccount(g.people[1])
@@ -168,6 +175,7 @@ func TestAlbums_ItemsAreErasedWithCreator(t *testing.T) {
 }
 
 func TestAlbums_CaptionsPassTenantCheck(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	g.add(g.people[2], 1)
 	g.SetLimits(map[string]any{"checked": true, "check_required": true, "max_text_utf16": 5}) // Nobody answers, so nothing may pass.
@@ -179,6 +187,7 @@ func TestAlbums_CaptionsPassTenantCheck(t *testing.T) {
 }
 
 func TestAlbums_PublicPageOmitsCoverOfMinor(t *testing.T) {
+	t.Parallel()
 	g, nobody := newAlbumFixture(t, 2), entity.Caller{Tenant: 1, Number: 77}
 	ref := g.add(g.people[0], 0)
 	do[*pb.ChangeTribeResponse](g.server, g.people[0], "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: g.tribe, Cover: &ref})
@@ -193,6 +202,7 @@ func TestAlbums_PublicPageOmitsCoverOfMinor(t *testing.T) {
 }
 
 func TestAlbums_PublicPageOmitsSuspendedUser(t *testing.T) {
+	t.Parallel()
 	g, nobody := newAlbumFixture(t, 3), entity.Caller{Tenant: 1, Number: 77}
 	ref := g.add(g.people[2], 1)
 	for _, spammer := range []entity.Caller{g.people[0], g.people[2]} {
@@ -205,6 +215,7 @@ func TestAlbums_PublicPageOmitsSuspendedUser(t *testing.T) {
 }
 
 func TestAlbums_RemovedItemCannotReturn(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 4)
 	maker, uploader := g.people[1], g.people[2]
 	again := func(ref string) bool {
@@ -233,6 +244,7 @@ func TestAlbums_RemovedItemCannotReturn(t *testing.T) {
 }
 
 func TestAlbums_FewUsersCannotFillSharedAlbum(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 4)
 	ref := g.add(g.people[2], 100)
 	if _, err := g.Try(g.people[2], "Albums.Add", g.addRequest(ref, 1)); err == nil || err.Code != entity.TooLarge {
@@ -257,6 +269,7 @@ func TestAlbums_FewUsersCannotFillSharedAlbum(t *testing.T) {
 }
 
 func TestAlbums_BlockedModeratorCannotAdd(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 2)
 	ref := g.add(g.people[0], 1)
 	g.Block(g.people[1], g.people[0])
@@ -266,6 +279,7 @@ func TestAlbums_BlockedModeratorCannotAdd(t *testing.T) {
 }
 
 func TestAlbums_BlockedVisitorsRemovalRequestGivesNoNotice(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 2)
 	owner, maker, ex := g.people[0], g.people[1], g.SignUp("ex")
 	g.seq = do[*pb.CreateAlbumResponse](g.server, maker, "Albums.Create", &pb.CreateAlbumRequest{ConversationId: g.tribe, Title: "Caves", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}).Seq

@@ -62,6 +62,7 @@ func (g *albumFixture) requestRemoval(who entity.Caller, id int) *entity.Error {
 }
 
 func TestAlbums_FullAlbumWorksWithinMinimumLimits(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 125)
 	for _, p := range g.people {
 		g.add(p, 4)
@@ -86,6 +87,7 @@ func TestAlbums_FullAlbumWorksWithinMinimumLimits(t *testing.T) {
 }
 
 func TestAlbums_TrollsCannotEmptyAlbum(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	g.add(g.people[1], 40)
 	troll := g.SignUp("troll")
@@ -115,6 +117,7 @@ func TestAlbums_TrollsCannotEmptyAlbum(t *testing.T) {
 }
 
 func TestAlbums_UpheldRemovalRequestRestoresQuota(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	g.add(g.people[1], 40)
 	for id := 1; id <= 10; id++ {
@@ -126,6 +129,7 @@ func TestAlbums_UpheldRemovalRequestRestoresQuota(t *testing.T) {
 }
 
 func TestAlbums_BlockHidesNoRemovalRequestFromModerator(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	g.add(g.people[1], 1)
 	do[*pb.BlockResponse](g.server, g.people[0], "Privacy.Block", &pb.BlockRequest{UserId: g.people[2].User})
@@ -138,6 +142,7 @@ func TestAlbums_BlockHidesNoRemovalRequestFromModerator(t *testing.T) {
 }
 
 func TestAlbums_ItemsAreExportedAndErasedWithUploader(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 4)
 	uploader, asker := g.people[2], g.people[3]
 	g.add(uploader, 3)
@@ -159,6 +164,7 @@ func TestAlbums_ItemsAreExportedAndErasedWithUploader(t *testing.T) {
 }
 
 func TestAlbums_ItemsAreDeletedWithTribe(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	g.add(g.people[2], 3)
 	do[*pb.DissolveTribeResponse](g.server, g.people[0], "Tribes.Dissolve", &pb.DissolveTribeRequest{ConversationId: g.tribe})
@@ -170,6 +176,7 @@ func TestAlbums_ItemsAreDeletedWithTribe(t *testing.T) {
 }
 
 func TestAlbums_BanWithDeletionRemovesItems(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 4)
 	spammer, seqs := g.people[2], []uint64{g.seq}
 	for range 2 {
@@ -196,6 +203,7 @@ func TestAlbums_BanWithDeletionRemovesItems(t *testing.T) {
 }
 
 func TestAlbums_BannedCreatorSeesOnlyOwnItems(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	maker := g.people[1]
 	own, others := g.add(maker, 1), g.add(g.people[2], 2)
@@ -207,6 +215,7 @@ func TestAlbums_BannedCreatorSeesOnlyOwnItems(t *testing.T) {
 }
 
 func TestAlbums_StrangersDoNotSeeItemsOfMinor(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	adult, minor := g.add(g.people[1], 1), g.add(g.people[2], 1)
 	pol, _ := policy.Profile("baba")

@@ -12,6 +12,7 @@ import (
 )
 
 func TestAllFeatures_CallsSurviveForwardingToAnotherNode(t *testing.T) {
+	t.Parallel()
 	r, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)

@@ -42,6 +42,7 @@ var observers = []string{
 }
 
 func TestAllFeatures_DeclareObservableEffects(t *testing.T) {
+	t.Parallel()
 	covered := map[string][]string{} // the fields that are in a line, by method
 	quiet := map[string][]string{}   // what somebody finds if ann does nothing
 	leftOut := map[string]bool{}     // the features whose lines -run does not select
@@ -93,6 +94,7 @@ func TestAllFeatures_DeclareObservableEffects(t *testing.T) {
 // A blocked person must not find out that they are blocked. What they find is what somebody finds
 // to whom ann shows nothing, and whom she does not answer.
 func TestPrivacy_BlockLooksLikeSilence(t *testing.T) {
+	t.Parallel()
 	for _, who := range []string{"direct", "member", "stranger", "follower"} {
 		silent, calls := newObserverFixture(t), len(pb.Act_name)-1
 		if who == "follower" { // Whom ann has removed, and does not follow any more.
@@ -116,6 +118,7 @@ func TestPrivacy_BlockLooksLikeSilence(t *testing.T) {
 
 // A stranger to a minor must not reach them, and finds what others find who are refused everything.
 func TestAges_MinorLooksLikeSilence(t *testing.T) {
+	t.Parallel()
 	silent, minor := newObserverFixture(t), newObserverFixture(t)
 	minor.act("Ages.Declare", `birth_date: "2011-06-01"`)
 	for act := pb.Act_ACT_UNSPECIFIED + 1; pb.Act_name[int32(act)] != ""; act++ {
@@ -293,7 +296,7 @@ func (s *observerFixture) requestAboutAnn(m *entity.Method, conversation uint64)
 	req := m.New().ProtoReflect()
 	for name, value := range map[protoreflect.Name]any{
 		"conversation_id": conversation, "user_id": ann, "username": "ann_the_first", "name": "club", "seq": uint64(2), "people": true, "totals": true,
-		"content": textContent("hello").ProtoReflect(),
+		"content": pb.TextContent("hello").ProtoReflect(),
 	} {
 		if fd := req.Descriptor().Fields().ByName(name); fd != nil {
 			req.Set(fd, protoreflect.ValueOf(value))

@@ -15,18 +15,21 @@ import (
 )
 
 func TestAllFeatures_MatchTheirDeclarations(t *testing.T) {
+	t.Parallel()
 	if _, err := entity.New(feature.All...); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestScripts(t *testing.T) {
+	t.Parallel()
 	sim.RunScripts(t, featureDir+"*/*.txt", feature.All...)
 }
 
 // TestAllFeatures_RevealNothingToStrangers makes every call that names a conversation, as a user who is not a
 // member. The answer must be the same whether the conversation exists or not.
 func TestAllFeatures_RevealNothingToStrangers(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := caller(1, "alice")
 	team := do[*pb.CreateGroupResponse](s, alice, "Groups.Create", &pb.CreateGroupRequest{Name: "team"}).ConversationId
@@ -66,6 +69,7 @@ func TestAllFeatures_RevealNothingToStrangers(t *testing.T) {
 }
 
 func TestAllFeatures_IsolateTenants(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	live := func(tenant entity.Tenant) {
 		alice, bob := caller(tenant, "alice"), caller(tenant, "bob")
@@ -122,6 +126,7 @@ func (s *server) rowsOf(tenant byte) *sim.Model {
 
 // Its rows would be a list of who talks to it, and all of them would have to pass through one entity.
 func TestAllFeatures_WriteNoRowsForAssistant(t *testing.T) {
+	t.Parallel()
 	for _, who := range []entity.Caller{caller(1, ann), entity.KeyCaller(1, "shop", "")} {
 		s := newObserverFixture(t)
 		do[*pb.OpenDirectResponse](s.server, caller(1, ann), "Directs.Open", &pb.OpenDirectRequest{UserId: assistant})
@@ -156,6 +161,7 @@ func TestAllFeatures_WriteNoRowsForAssistant(t *testing.T) {
 
 // Otherwise something could be stored in a room, or about it in a list of chats.
 func TestAllFeatures_TreatRoomAsMissingConversation(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
 	room := s.createRoom(ann)
@@ -168,7 +174,7 @@ func TestAllFeatures_TreatRoomAsMissingConversation(t *testing.T) {
 			req := m.New().ProtoReflect()
 			req.Set(fields.ByName("conversation_id"), protoreflect.ValueOfUint64(conversation))
 			if content := fields.ByName("content"); content != nil {
-				req.Set(content, protoreflect.ValueOfMessage(textContent("hello").ProtoReflect()))
+				req.Set(content, protoreflect.ValueOfMessage(pb.TextContent("hello").ProtoReflect()))
 			}
 			reply, refused := s.Try(who, m.Name, req.Interface())
 			return strings.ReplaceAll(fmt.Sprint(reply, refused), fmt.Sprint(conversation), "ID")

@@ -91,6 +91,7 @@ func expectedVisibility(all []seenLine, where, query string) []string {
 // TestAllFeatures_DeclareVisibility calls every query that shows something of a conversation, as every kind of
 // viewer.
 func TestAllFeatures_DeclareVisibility(t *testing.T) {
+	t.Parallel()
 	files := readSeen(t)
 	for _, name := range []string{"group", "channel"} {
 		t.Run(name, func(t *testing.T) {
@@ -170,7 +171,7 @@ func (s *visibilityFixture) buildHistory(channel bool) {
 	s.command("left", "Groups.Leave", &pb.LeaveRequest{})
 	s.command("returned", "Groups.Leave", &pb.LeaveRequest{})
 	s.command("owner", "Groups.Remove", &pb.RemoveRequest{UserId: "removed"})
-	s.command("owner", "Messages.Edit", &pb.EditRequest{Seq: edited, Content: textContent("edited")})
+	s.command("owner", "Messages.Edit", &pb.EditRequest{Seq: edited, Content: pb.TextContent("edited")})
 	s.runCalls("away")
 	s.post("later")
 
@@ -217,7 +218,7 @@ func (s *visibilityFixture) upload(who entity.Caller) string {
 
 // post sends a message from the owner, and returns its seq.
 func (s *visibilityFixture) post(text string) uint64 {
-	return s.command("owner", "Messages.Send", &pb.SendRequest{Content: textContent(text)}).(*pb.SendResponse).Seq
+	return s.command("owner", "Messages.Send", &pb.SendRequest{Content: pb.TextContent(text)}).(*pb.SendResponse).Seq
 }
 
 // command calls a command as a user, and records who receives what.

@@ -52,6 +52,7 @@ func (s *server) rowsByKey() map[string][]byte {
 }
 
 func TestAssistants_ChatIsErasedEvenIfMessagesAreKept(t *testing.T) {
+	t.Parallel()
 	s, me := newServer(t), caller(1, ann)
 	s.enableAssistant("kaliu")
 	conversationID := do[*pb.OpenDirectResponse](s, me, "Directs.Open", &pb.OpenDirectRequest{UserId: assistant}).ConversationId
@@ -68,6 +69,7 @@ func TestAssistants_ChatIsErasedEvenIfMessagesAreKept(t *testing.T) {
 }
 
 func TestAssistants_VerifyFindsMissingAnswerRows(t *testing.T) {
+	t.Parallel()
 	s, me := newServer(t), caller(1, ann)
 	s.enableAssistant("dev")
 	conversationID := do[*pb.OpenDirectResponse](s, me, "Directs.Open", &pb.OpenDirectRequest{UserId: assistant}).ConversationId
@@ -91,6 +93,7 @@ func TestAssistants_VerifyFindsMissingAnswerRows(t *testing.T) {
 }
 
 func TestAssistants_PendingAnswersAreLimitedAndExpire(t *testing.T) {
+	t.Parallel()
 	s, owner := newServer(t), caller(1, ann)
 	s.enableAssistant("dev")
 	team := s.CreateGroup(owner)
@@ -118,6 +121,7 @@ func TestAssistants_PendingAnswersAreLimitedAndExpire(t *testing.T) {
 }
 
 func TestAssistants_GrantsAndOpenQuestionsAreLimited(t *testing.T) {
+	t.Parallel()
 	s, me := newServer(t), caller(1, ann)
 	s.enableAssistant("dev")
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "assistants", Version: 1})
@@ -144,6 +148,7 @@ func TestAssistants_GrantsAndOpenQuestionsAreLimited(t *testing.T) {
 }
 
 func TestAssistants_GroupAnswersFollowErasurePolicy(t *testing.T) {
+	t.Parallel()
 	for profile, stays := range map[string]bool{"dev": false, "kaliu": true} {
 		s, owner, asker := newServer(t), caller(1, ann), caller(1, "bob")
 		s.enableAssistant(profile)
@@ -174,6 +179,7 @@ func TestAssistants_GroupAnswersFollowErasurePolicy(t *testing.T) {
 }
 
 func TestAssistants_AnswerExpiresWithQuestion(t *testing.T) {
+	t.Parallel()
 	const day = 86400
 	for _, c := range []struct {
 		asked, answered uint32 // the timer then
@@ -198,6 +204,7 @@ func TestAssistants_AnswerExpiresWithQuestion(t *testing.T) {
 }
 
 func TestAssistants_DirectChatCountsAsAcquaintanceForEgress(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 2)
 	reader, author := d.people[0], d.people[1]
 	do[*pb.SetPrivacyResponse](d.server, author, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SHOW_TO_ASSISTANT, Audience: pb.Audience_ACQUAINTED})

@@ -20,6 +20,7 @@ func (p *pushFixture) missed(who string, conversation uint64, request string, ar
 }
 
 func TestCatchup_FloodHidesNoMentionOrHighlight(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.say("ann", p.group, "@bob the key")
 	for i := range 600 {
@@ -34,6 +35,7 @@ func TestCatchup_FloodHidesNoMentionOrHighlight(t *testing.T) {
 }
 
 func TestCatchup_LongMessagesShortenRange(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	for range 200 {
 		p.say("ann", p.group, strings.Repeat("長", 4000))
@@ -44,6 +46,7 @@ func TestCatchup_LongMessagesShortenRange(t *testing.T) {
 }
 
 func TestCatchup_ReplyAnswersDirectQuestion(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.say("ann", p.direct, "old")
 	p.WaitAndSettle(time.Hour)
@@ -56,6 +59,7 @@ func TestCatchup_ReplyAnswersDirectQuestion(t *testing.T) {
 }
 
 func TestCatchup_TribeSummaryRespectsVisibility(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-02T10:00" ends: "2026-01-02T11:00"`, tribe)

@@ -74,6 +74,7 @@ func (r *channelFixture) viewRandomly(posts []uint64, rounds int) {
 }
 
 func TestChannels_CountsOneViewPerSubscriber(t *testing.T) {
+	t.Parallel()
 	r := newChannelFixture(t)
 	var posts []uint64
 	for i := range 700 { // More than two ranges of 256.
@@ -88,6 +89,7 @@ func TestChannels_CountsOneViewPerSubscriber(t *testing.T) {
 // TestChannels_CountsViewsInLongLog has posts on both sides of the borders of every level, in a
 // log whose other events were deleted long ago.
 func TestChannels_CountsViewsInLongLog(t *testing.T) {
+	t.Parallel()
 	young := newChannelFixture(t)
 	post := young.Send(caller(1, "alice"), young.id, "hello")
 	ref := entity.Conversation(1, young.id)
@@ -145,6 +147,7 @@ func (r *channelFixture) verifyDamaged(damage func(rows *sim.Model, ref entity.R
 }
 
 func TestChannels_VerifyReportsWrongCounts(t *testing.T) {
+	t.Parallel()
 	r := newChannelFixture(t)
 	var posts []uint64
 	for i := range 300 {
@@ -200,6 +203,7 @@ func TestChannels_VerifyReportsWrongCounts(t *testing.T) {
 
 // Otherwise a channel with one subscriber would be a read receipt that nobody can turn off.
 func TestChannels_ViewerWithoutReceiptsIsNotCounted(t *testing.T) {
+	t.Parallel()
 	for _, how := range []string{"nothing", "receipts off", "discreet", "a block"} {
 		s := newServer(t)
 		ann, bob := s.SignUp("ann"), s.SignUp("bob")

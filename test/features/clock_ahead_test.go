@@ -22,6 +22,7 @@ func (s *server) correctClock(by time.Duration) {
 }
 
 func TestClock_GrantDoesNotOutliveCorrection(t *testing.T) {
+	t.Parallel()
 	for _, ahead := range []time.Duration{wrongBy, 365 * 24 * time.Hour} {
 		s, me := newServer(t), caller(1, ann)
 		s.enableAssistant("dev")
@@ -47,6 +48,7 @@ func TestClock_GrantDoesNotOutliveCorrection(t *testing.T) {
 }
 
 func TestClock_EarlyReminderFiresAgainOnTime(t *testing.T) {
+	t.Parallel()
 	s, me := newServer(t), caller(1, ann)
 	group := s.CreateGroup(me)
 	for _, in := range []time.Duration{time.Hour, 48 * time.Hour} {
@@ -65,6 +67,7 @@ func TestClock_EarlyReminderFiresAgainOnTime(t *testing.T) {
 }
 
 func TestClock_MeetupEndedEarlyIsListedAgain(t *testing.T) {
+	t.Parallel()
 	s, me := newServer(t), caller(1, ann)
 	tribe := do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "Paddlers", Visibility: pb.Conversation_PUBLIC}).ConversationId
 	in := func(d time.Duration) string { return s.Now().UTC().Add(d).Format("2006-01-02T15:04") }

@@ -51,6 +51,7 @@ func (s *server) wantWaits(ann entity.Caller) {
 }
 
 func TestClock_CatchingUpEndsNoWait(t *testing.T) {
+	t.Parallel()
 	s, ann := beginWaits(t, 3*safetyDelay)
 	s.Ahead = 0
 	s.moveTime(3 * safetyDelay)
@@ -58,12 +59,14 @@ func TestClock_CatchingUpEndsNoWait(t *testing.T) {
 }
 
 func TestClock_WaitsEndAfterClockWasAhead(t *testing.T) {
+	t.Parallel()
 	s, ann := beginWaits(t, 300*safetyDelay)
 	s.Ahead = 0
 	s.wantWaits(ann)
 }
 
 func TestClock_WaitsEndAfterSetback(t *testing.T) {
+	t.Parallel()
 	s, ann := beginWaits(t, 0)
 	s.moveTime(-300 * safetyDelay)
 	s.CallInternal(ann, "Accounts.Erase", &pb.EraseAccountRequest{Due: true}) // The host recalls all timers.
@@ -71,6 +74,7 @@ func TestClock_WaitsEndAfterSetback(t *testing.T) {
 }
 
 func TestClock_SignOutEndsTokensDespiteJumps(t *testing.T) {
+	t.Parallel()
 	others := &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_AllOthers{AllOthers: true}}
 	one := &pb.SignOutDeviceRequest{Which: &pb.SignOutDeviceRequest_DeviceId{DeviceId: "stolen"}}
 	ann, thief := caller(1, "ann"), caller(1, "ann")
@@ -108,6 +112,7 @@ func TestClock_SignOutEndsTokensDespiteJumps(t *testing.T) {
 
 // Both may have come back after the backup.
 func TestClock_RestoreRestartsWaits(t *testing.T) {
+	t.Parallel()
 	const month = 30 * 24 * time.Hour
 	leaving, ann := beginWaits(t, 0)
 	idle := newServer(t)
@@ -127,6 +132,7 @@ func TestClock_RestoreRestartsWaits(t *testing.T) {
 }
 
 func TestClock_KeyExpiresOnTimeAfterSetback(t *testing.T) {
+	t.Parallel()
 	const day = 24 * time.Hour
 	s, server := newServer(t), entity.Caller{Tenant: 1}
 	call := func(method string, req entity.Message) entity.Outcome {

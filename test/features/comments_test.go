@@ -14,6 +14,7 @@ func (d *tribeFixture) comments(reader entity.Caller, order pb.ListCommentsReque
 }
 
 func TestComments_PaginationIsStableDuringWrites(t *testing.T) {
+	t.Parallel()
 	for _, order := range []pb.ListCommentsRequest_Order{pb.ListCommentsRequest_LATEST, pb.ListCommentsRequest_OLDEST, pb.ListCommentsRequest_HOT} {
 		d := newTribeFixture(t, 3)
 		var written, read []uint64
@@ -38,10 +39,11 @@ func TestComments_PaginationIsStableDuringWrites(t *testing.T) {
 }
 
 func TestComments_AllAreDeletedWithPost(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 4)
 	d.SetLimit("step_writes", 1000)
 	for i := range 1500 {
-		req := &pb.SendRequest{ConversationId: d.thread, Content: textContent("canary")}
+		req := &pb.SendRequest{ConversationId: d.thread, Content: pb.TextContent("canary")}
 		if i%3 > 0 {
 			req.Reply = &pb.Reply{Seq: 2}
 		}
@@ -55,10 +57,11 @@ func TestComments_AllAreDeletedWithPost(t *testing.T) {
 }
 
 func TestComments_ErasedAfterAuthorHasLeft(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	erased := d.people[1]
 	first := d.Send(erased, d.thread, "canary")
-	do[*pb.SendResponse](d.server, d.people[2], "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: textContent("stays"), Reply: &pb.Reply{Seq: first}})
+	do[*pb.SendResponse](d.server, d.people[2], "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: pb.TextContent("stays"), Reply: &pb.Reply{Seq: first}})
 	d.Send(erased, d.thread, "canary")
 	do[*pb.LeaveResponse](d.server, erased, "Groups.Leave", &pb.LeaveRequest{ConversationId: d.tribe})
 	d.DeleteAccount(erased)
@@ -70,6 +73,7 @@ func TestComments_ErasedAfterAuthorHasLeft(t *testing.T) {
 }
 
 func TestComments_PageStartsAtLinkUnlessHidden(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, post, thread := p.createMutedThread()
 	first, second := p.say("bob", thread, "first"), p.say("bob", thread, "second")
@@ -102,9 +106,10 @@ func (d *tribeFixture) setCommentsClosed(c entity.Caller, post uint64, closed bo
 
 // Each change is an event for the whole tribe, so whoever is banned must run out of them.
 func TestComments_AuthorCannotReopenAfterModerator(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 2)
 	ann, eve := d.people[0], d.people[1]
-	post := d.postFor(eve, textContent("hello"), pb.Readers_MEMBERS)
+	post := d.postFor(eve, pb.TextContent("hello"), pb.Readers_MEMBERS)
 	if !d.setCommentsClosed(eve, post, true) || !d.setCommentsClosed(eve, post, false) {
 		t.Error("the author cannot close and open the comments")
 	}
@@ -120,6 +125,7 @@ func TestComments_AuthorCannotReopenAfterModerator(t *testing.T) {
 }
 
 func TestComments_BlockHidesNothingFromPageOwner(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, eve := s.SignUp("ann"), s.SignUp("eve")
 	page := do[*pb.OpenPageResponse](s, ann, "Pages.Open", &pb.OpenPageRequest{}).ConversationId
@@ -137,9 +143,10 @@ func TestComments_BlockHidesNothingFromPageOwner(t *testing.T) {
 
 // The post asks its thread, and the comment its tribe, each before the other has changed.
 func TestComments_RaceWithWiderAudienceAddsNoReaders(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	ann, bob, eve := d.people[0], d.people[1], d.people[2]
-	d.post = d.postFor(ann, textContent("how are you?"), pb.Readers_CHOSEN, bob.User)
+	d.post = d.postFor(ann, pb.TextContent("how are you?"), pb.Readers_CHOSEN, bob.User)
 	thread := do[*pb.OpenThreadResponse](d.server, bob, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.post}).ConversationId
 	d.Queried = d.Rows().Clone()
 	d.Send(bob, thread, "between us")
@@ -154,17 +161,19 @@ func TestComments_RaceWithWiderAudienceAddsNoReaders(t *testing.T) {
 }
 
 func TestComments_BlockedModeratorCannotEdit(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	ex, author := d.people[0], d.people[1]
 	thread := do[*pb.OpenThreadResponse](d.server, ex, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.Send(author, d.tribe, "mine")}).ConversationId
 	seq := d.Send(ex, thread, "before")
 	d.Block(author, ex)
-	if _, err := d.Try(ex, "Messages.Edit", &pb.EditRequest{ConversationId: thread, Seq: seq, Content: textContent("lies")}); err == nil {
+	if _, err := d.Try(ex, "Messages.Edit", &pb.EditRequest{ConversationId: thread, Seq: seq, Content: pb.TextContent("lies")}); err == nil {
 		t.Error("they have rewritten it")
 	}
 }
 
 func TestComments_MinorReadsOnlyFriendsUnderRestrictedPost(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	ann, _ := s.declareAge("ann", adult)
 	eve, _ := s.declareAge("eve", adult)
@@ -173,10 +182,10 @@ func TestComments_MinorReadsOnlyFriendsUnderRestrictedPost(t *testing.T) {
 	d.createTribeWithPost("Paddlers")
 	do[*pb.AskFriendResponse](s, kim, "Friends.Ask", &pb.AskFriendRequest{UserId: "ann"})
 	do[*pb.AcceptFriendResponse](s, ann, "Friends.Accept", &pb.AcceptFriendRequest{UserId: "kim"})
-	d.post = d.postFor(ann, textContent("for the two of you"), pb.Readers_CHOSEN, "eve", "kim")
+	d.post = d.postFor(ann, pb.TextContent("for the two of you"), pb.Readers_CHOSEN, "eve", "kim")
 	d.thread = do[*pb.OpenThreadResponse](s, ann, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: d.post}).ConversationId
 	friends, own := s.Send(ann, d.thread, "hello"), s.Send(kim, d.thread, "hi")
-	do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: textContent("write to me"), Reply: &pb.Reply{Seq: own}})
+	do[*pb.SendResponse](s, eve, "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: pb.TextContent("write to me"), Reply: &pb.Reply{Seq: own}})
 
 	for _, role := range []pb.Role{pb.Role_MEMBER, pb.Role_ADMIN} { // Nobody is asked before they get a role.
 		do[*pb.SetRoleResponse](s, ann, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: "kim", Role: role})
@@ -196,13 +205,14 @@ func TestComments_MinorReadsOnlyFriendsUnderRestrictedPost(t *testing.T) {
 }
 
 func TestComments_BlockedModeratorDeletesButCannotWrite(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	ex, author, guest := d.people[0], d.people[1], d.people[2]
 	post := d.Send(author, d.tribe, "mine")
 	thread := do[*pb.OpenThreadResponse](d.server, ex, "Comments.Open", &pb.OpenThreadRequest{ConversationId: d.tribe, Seq: post}).ConversationId
 	d.Send(ex, thread, "before")
 	d.Block(author, ex)
-	if _, err := d.Try(ex, "Messages.Send", &pb.SendRequest{ConversationId: thread, Content: textContent("lies")}); err == nil {
+	if _, err := d.Try(ex, "Messages.Send", &pb.SendRequest{ConversationId: thread, Content: pb.TextContent("lies")}); err == nil {
 		t.Error("they have written a comment that the author of the post can neither see nor delete")
 	}
 	do[*pb.RevokeResponse](d.server, ex, "Messages.Revoke", &pb.RevokeRequest{ConversationId: thread, Seq: d.Send(guest, thread, "spam")})

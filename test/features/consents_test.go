@@ -5,14 +5,15 @@ import (
 
 	"kith/actors/entity"
 	"kith/actors/feature"
+	"kith/actors/featuretest"
 	"kith/actors/pb"
-	"kith/actors/sim"
 	"kith/actors/user"
 )
 
 // A feature that imports data in several requests asks for the consent in each of them, and
 // deletes everything in the step in which the consent is withdrawn.
 func TestConsents_WithdrawalDuringImport(t *testing.T) {
+	t.Parallel()
 	imported := entity.OneRow[pb.Profile]()
 	imports := entity.Feature{Name: "imports", Parts: []entity.Part{
 		entity.Before(func(tx *entity.Tx, _ *pb.ChangeProfileRequest) error {
@@ -32,7 +33,7 @@ func TestConsents_WithdrawalDuringImport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &server{Server: sim.NewServer(reg), T: t, Registry: reg}
+	s := &server{featuretest.NewServer(t, reg)}
 	alice := caller(1, "alice")
 	page := func() *entity.Error {
 		name := "bob"
@@ -60,6 +61,7 @@ func TestConsents_WithdrawalDuringImport(t *testing.T) {
 
 // The ledger has a limit, which must not keep anybody from withdrawing.
 func TestConsents_WithdrawalIgnoresLedgerLimit(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := caller(1, "alice")
 	for n := 0; ; n++ {

@@ -32,6 +32,7 @@ func (r *readCounter) Scan(lower, upper []byte, reverse bool, yield func(key, va
 // nobody has: neither by the reply, nor by the work that it takes. Neighbouring rows are read at
 // once, so there are two more reads if there are none.
 func TestContacts_HiddenNumberLooksUnregistered(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	pol, _ := policy.Profile("dev")
 	ann := caller(1, "ann")
@@ -87,6 +88,7 @@ func (s *server) signIn(c entity.Caller, number uint64) {
 
 // Somebody who tries numbers gets no further by importing and forgetting them again and again.
 func TestContacts_NumbersCannotBeEnumerated(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	eve := caller(1, "eve")
 	s.signIn(eve, 4915100000000)
@@ -113,6 +115,7 @@ func TestContacts_NumbersCannotBeEnumerated(t *testing.T) {
 }
 
 func TestContacts_FindsNameAmongThousand(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
 	for i := range 1000 {
@@ -124,6 +127,7 @@ func TestContacts_FindsNameAmongThousand(t *testing.T) {
 }
 
 func TestContacts_ImportedNumberCreatesContactOnce(t *testing.T) {
+	t.Parallel()
 	s, kim, eve := newFalseAgeServer(t)
 	accessGrants["imported contact"](s, kim, eve)
 	s.correctToAdult(eve)
@@ -140,6 +144,7 @@ func TestContacts_ImportedNumberCreatesContactOnce(t *testing.T) {
 }
 
 func TestContacts_AddressBookForgetsRemovedContact(t *testing.T) {
+	t.Parallel()
 	s, kim, eve := newFalseAgeServer(t)
 	accessGrants["imported contact"](s, kim, eve)
 	do[*pb.RemoveContactResponse](s, kim, "Contacts.Remove", &pb.RemoveContactRequest{UserId: eve.User})

@@ -47,6 +47,7 @@ func (s *server) syncAll(who entity.Caller, token string, req *pb.SyncRequest) (
 }
 
 func TestDialogs_LongListIsCompleteAndOrdered(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := caller(1, "alice")
 	all := s.createGroups(alice, 450)
@@ -87,6 +88,7 @@ func TestDialogs_LongListIsCompleteAndOrdered(t *testing.T) {
 }
 
 func TestDialogs_SyncReturnsEachOnce(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := caller(1, "alice")
 	all := s.createGroups(alice, 1100)
@@ -112,6 +114,7 @@ func TestDialogs_SyncReturnsEachOnce(t *testing.T) {
 
 // TestDialogs_SyncPageFitsFrame fills every dialog with as much data as possible.
 func TestDialogs_SyncPageFitsFrame(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := caller(1, "alice")
 	all := s.createGroups(alice, 4)
@@ -144,6 +147,7 @@ func TestDialogs_SyncPageFitsFrame(t *testing.T) {
 // TestDialogs_SyncReportsDeletionsOnOtherDevices deletes messages more often than the server stores
 // individually.
 func TestDialogs_SyncReportsDeletionsOnOtherDevices(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := caller(1, "alice")
 	id := s.CreateGroup(alice)
@@ -173,6 +177,7 @@ func TestDialogs_SyncReportsDeletionsOnOtherDevices(t *testing.T) {
 }
 
 func TestDialogs_SyncReportsRequestAcceptedAfterExpiry(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, dan := caller(1, "ann"), caller(1, "dan")
 	id := do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: "dan"}).ConversationId
@@ -189,6 +194,7 @@ func TestDialogs_SyncReportsRequestAcceptedAfterExpiry(t *testing.T) {
 }
 
 func TestDialogs_SyncReportsListPosition(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := caller(1, "alice")
 	team := s.CreateGroup(alice)
@@ -202,6 +208,7 @@ func TestDialogs_SyncReportsListPosition(t *testing.T) {
 }
 
 func TestDialogs_SyncSkipsNothingAfterReadError(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ab := s.OpenDirect(alice, bob)
@@ -219,6 +226,7 @@ func TestDialogs_SyncSkipsNothingAfterReadError(t *testing.T) {
 
 // On a quiet server the number of commits after a request would tell whether its receiver has blocked the caller.
 func TestDialogs_SyncTokenHidesCommitCount(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := caller(1, "alice")
 	s.OpenDirect(alice, caller(1, "bob"))
@@ -262,6 +270,7 @@ func similar(a, b string) bool {
 
 // A device that does not know it would wait for events that only subscribers get.
 func TestDialogs_SyncReportsLargeConversation(t *testing.T) {
+	t.Parallel()
 	for _, create := range []func(*server, entity.Caller) uint64{
 		(*server).CreateGroup,
 		func(s *server, c entity.Caller) uint64 {

@@ -33,6 +33,7 @@ func (r *lookupCounter) Scan(lower, upper []byte, reverse bool, yield func(key, 
 // is before the viewer's, the other member. It does so only once, although it orders all
 // dialogs before it shows one.
 func TestDialogs_ListReadsDirectChatOnce(t *testing.T) {
+	t.Parallel()
 	const dialogs, looksEach = 40, 3
 	s := newServer(t)
 	ann := caller(1, "ann")
@@ -40,7 +41,7 @@ func TestDialogs_ListReadsDirectChatOnce(t *testing.T) {
 		friend := caller(1, fmt.Sprint("friend", i))
 		id := do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: friend.User}).ConversationId
 		for range 3 {
-			do[*pb.SendResponse](s, friend, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: textContent("hello")})
+			do[*pb.SendResponse](s, friend, "Messages.Send", &pb.SendRequest{ConversationId: id, Content: pb.TextContent("hello")})
 		}
 	}
 	call, refused := s.Registry.NewCall(s.Registry.ByName("Dialogs.List"), ann, &pb.ListDialogsRequest{Totals: true})
@@ -61,6 +62,7 @@ func TestDialogs_ListReadsDirectChatOnce(t *testing.T) {
 // The profiles of the people in a page are requested within the limits of one call, and all
 // pages together contain everybody.
 func TestDialogs_PagesIncludeAllProfilesWithinLimits(t *testing.T) {
+	t.Parallel()
 	const dialogs = 120
 	s := newServer(t)
 	s.SetLimit("max_requests_per_day", dialogs)
@@ -115,6 +117,7 @@ func collectUserIDs(all map[string]bool, people []*pb.PersonItem) {
 }
 
 func TestDialogs_OrderSurvivesExpiryOfLastMessage(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ab := s.OpenDirect(alice, bob)
@@ -129,6 +132,7 @@ func TestDialogs_OrderSurvivesExpiryOfLastMessage(t *testing.T) {
 }
 
 func TestDialogs_DraftHasMessageSizeLimit(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := caller(1, "alice")
 	mark := []*pb.TextEntity{{Type: "link", Length: 1, Value: strings.Repeat("x", 60<<10)}}

@@ -15,6 +15,7 @@ import (
 // TestDirects_BlockLooksLikeSilence makes the same calls after bob has blocked ann and after he has blocked
 // somebody else. Everything that ann receives in their direct conversation must be the same.
 func TestDirects_BlockLooksLikeSilence(t *testing.T) {
+	t.Parallel()
 	quiet, blocked := observeAfterBlock(t, "cat"), observeAfterBlock(t, "ann")
 	if len(quiet) != len(blocked) {
 		t.Fatalf("ann gets %d answers, and %d if bob has blocked her", len(quiet), len(blocked))
@@ -29,7 +30,7 @@ func TestDirects_BlockLooksLikeSilence(t *testing.T) {
 // observeAfterBlock returns what ann receives after bob has blocked somebody.
 func observeAfterBlock(t *testing.T, blocks string) (all []string) {
 	s := newServer(t)
-	s.with(clearingPolicy)
+	s.SetLimits(clearingPolicy)
 	ann, bob := caller(1, "ann"), caller(1, "bob")
 	id := s.OpenDirect(ann, bob)
 	s.Send(ann, id, "one")
@@ -47,9 +48,9 @@ func observeAfterBlock(t *testing.T, blocks string) (all []string) {
 		{"Dialogs.List", &pb.ListDialogsRequest{Totals: true}},
 		{"Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}},
 		{"Receipts.Readers", &pb.ReadersRequest{ConversationId: id, Seq: 4}},
-		{"Messages.Send", &pb.SendRequest{ConversationId: id, Content: textContent("four")}},
-		{"Messages.Send", &pb.SendRequest{ConversationId: id, Content: textContent("five"), Reply: &pb.Reply{Seq: 3}}},
-		{"Messages.Edit", &pb.EditRequest{ConversationId: id, Seq: 4, Content: textContent("THREE")}},
+		{"Messages.Send", &pb.SendRequest{ConversationId: id, Content: pb.TextContent("four")}},
+		{"Messages.Send", &pb.SendRequest{ConversationId: id, Content: pb.TextContent("five"), Reply: &pb.Reply{Seq: 3}}},
+		{"Messages.Edit", &pb.EditRequest{ConversationId: id, Seq: 4, Content: pb.TextContent("THREE")}},
 		{"Messages.Revoke", &pb.RevokeRequest{ConversationId: id, Seq: 2}},
 		{"Messages.Forward", &pb.ForwardRequest{ConversationId: id, ToConversationId: id, Seqs: []uint64{4}}},
 		{"Reactions.React", &pb.ReactRequest{ConversationId: id, Seq: 3, Emoji: []string{"👎"}}},
@@ -114,6 +115,7 @@ func receivedBy(c entity.Caller, e *entity.Event) []*entity.Event {
 }
 
 func TestDirects_UserCreatedLaterHasDialog(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("create_users", false)
 	alice := s.SignUp("alice")

@@ -23,6 +23,7 @@ func (s *server) createListedPage(id, name string) entity.Caller {
 }
 
 func TestDiscovery_DisabledIndexesAndFindsNothing(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	me := s.createListedPage("reader", "Canary")
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
@@ -46,6 +47,7 @@ func TestDiscovery_DisabledIndexesAndFindsNothing(t *testing.T) {
 }
 
 func TestDiscovery_CursorRevealsNoHiddenResult(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	me, other := s.SignUp("reader"), s.SignUp("other")
 	for i := range 3 {
@@ -62,6 +64,7 @@ func TestDiscovery_CursorRevealsNoHiddenResult(t *testing.T) {
 }
 
 func TestDiscovery_RankRevealsNoHiddenFollowers(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	me, star := s.SignUp("reader"), s.createListedPage("star", "Canary")
 	s.createListedPage("plain", "Canary")
@@ -85,6 +88,7 @@ func TestDiscovery_RankRevealsNoHiddenFollowers(t *testing.T) {
 }
 
 func TestDiscovery_MeetupRevealsNoTribeOfMinor(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 2)
 	d.createMeetup(d.people[1], d.tribe, "Night walk", pb.Readers_PUBLIC)
 	d.correctToMinor(d.people[0])
@@ -94,6 +98,7 @@ func TestDiscovery_MeetupRevealsNoTribeOfMinor(t *testing.T) {
 }
 
 func TestDiscovery_JoiningLargeTribeGivesNoRank(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 20)
 	small := d.createTribe(d.people[2], &pb.CreateTribeRequest{Name: "Kayakers"})
 	for _, p := range d.people[3:8] {
@@ -109,6 +114,7 @@ func TestDiscovery_JoiningLargeTribeGivesNoRank(t *testing.T) {
 }
 
 func TestDiscovery_SkipsHiddenResultsWithinMinimumLimits(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	me := s.SignUp("reader")
 	for i := range 40 {
@@ -135,6 +141,7 @@ func (s *server) createWeeklyMeetup(c entity.Caller, tribe uint64, title string,
 }
 
 func TestDiscovery_MeetupInheritsAreaOfTribe(t *testing.T) {
+	t.Parallel()
 	s, owner, reader := newServer(t), caller(1, "owner"), caller(1, "reader")
 	id := s.createTribe(owner, &pb.CreateTribeRequest{Name: "Birds", Home: "861fb4667ffffff"})
 	s.createWeeklyMeetup(owner, id, "At home", 1, 1)
@@ -152,6 +159,7 @@ func TestDiscovery_MeetupInheritsAreaOfTribe(t *testing.T) {
 }
 
 func TestDiscovery_MeetupsAreOrderedByNextDate(t *testing.T) {
+	t.Parallel()
 	s, reader := newServer(t), caller(1, "reader")
 	var want []string
 	for i := range 12 {
@@ -180,6 +188,7 @@ func TestDiscovery_MeetupsAreOrderedByNextDate(t *testing.T) {
 }
 
 func TestDiscovery_FindsPageByTagsAndDistrict(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	const paris = "851fb467fffffff"
 	owner, reader, former := s.createListedPage("owner", "Canary"), s.SignUp("reader"), s.SignUp("former")
@@ -210,6 +219,7 @@ func TestDiscovery_FindsPageByTagsAndDistrict(t *testing.T) {
 }
 
 func TestDiscovery_LargestMeetupFitsMinimumLimits(t *testing.T) {
+	t.Parallel()
 	s, owner := newServer(t), caller(1, "owner")
 	s.SetLimit("step_writes", 1000)
 	id := s.createTribe(owner, &pb.CreateTribeRequest{Name: "Birds"})
@@ -227,6 +237,7 @@ func TestDiscovery_LargestMeetupFitsMinimumLimits(t *testing.T) {
 }
 
 func TestDiscovery_TribeChangesShareOneMeetupScan(t *testing.T) {
+	t.Parallel()
 	s, me := newServer(t), caller(1, ann)
 	tribe := do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "Paddlers", Visibility: pb.Conversation_PUBLIC}).ConversationId
 	in := func(d time.Duration) string { return s.Now().UTC().Add(d).Format("2006-01-02T15:04") }
@@ -292,6 +303,7 @@ func (s *server) rowsOfDirectory() int {
 }
 
 func TestDiscovery_EndedListingLeavesNoRow(t *testing.T) {
+	t.Parallel()
 	owner, reader := caller(1, "owner"), caller(1, "reader")
 	erased := func(s *server, _ uint64) {
 		s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
@@ -376,6 +388,7 @@ func TestDiscovery_EndedListingLeavesNoRow(t *testing.T) {
 }
 
 func TestDiscovery_BannedUserDoesNotFindTribe(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	do[*pb.RemoveResponse](d.server, d.people[0], "Groups.Remove", &pb.RemoveRequest{ConversationId: d.tribe, UserId: d.people[1].User})
 	if banned, other := d.discover(d.people[1], &pb.DiscoverRequest{}), d.discover(d.people[2], &pb.DiscoverRequest{}); len(banned) != 0 || len(other) != 1 {
@@ -384,6 +397,7 @@ func TestDiscovery_BannedUserDoesNotFindTribe(t *testing.T) {
 }
 
 func TestDiscovery_SpamDoesNotDisplaceJoinedTribes(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for i := range 10 * 30 {
 		do[*pb.CreateChannelResponse](s, caller(1, fmt.Sprint("spammer", i%10)), "Channels.Create", &pb.CreateChannelRequest{Name: fmt.Sprint("Kayak deal ", i), Public: true})
@@ -400,6 +414,7 @@ func TestDiscovery_SpamDoesNotDisplaceJoinedTribes(t *testing.T) {
 }
 
 func TestDiscovery_LargestListingFitsMinimumLimits(t *testing.T) {
+	t.Parallel()
 	s, owner := newServer(t), caller(1, "owner")
 	s.SetLimit("step_writes", 1000)
 	for _, first := range []rune{0x4E00, 0x6000} {
@@ -420,6 +435,7 @@ func TestDiscovery_LargestListingFitsMinimumLimits(t *testing.T) {
 }
 
 func TestDiscovery_FindsPublicMeetupsOfPublicTribes(t *testing.T) {
+	t.Parallel()
 	s, owner, reader := newServer(t), caller(1, "owner"), caller(1, "reader")
 	id := s.createTribe(owner, &pb.CreateTribeRequest{Name: "Birds", Tags: []string{"owls"}})
 	want, last := 0, uint64(0)
@@ -453,6 +469,7 @@ func TestDiscovery_FindsPublicMeetupsOfPublicTribes(t *testing.T) {
 }
 
 func TestDiscovery_SearchAndRecommendationsShareRateLimit(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	me := s.SignUp("reader")
 	do[*pb.GiveConsentResponse](s, me, "Consents.Give", &pb.GiveConsentRequest{Purpose: "recommendations", Version: 1})
@@ -464,6 +481,7 @@ func TestDiscovery_SearchAndRecommendationsShareRateLimit(t *testing.T) {
 }
 
 func TestDiscovery_ListingFollowsOwnershipTransfer(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	do[*pb.SetRoleResponse](d.server, d.people[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: d.tribe, UserId: d.people[1].User, Role: pb.Role_OWNER})
 	d.Outside("Accounts.Record", &pb.RecordErasureResponse{})
@@ -476,6 +494,7 @@ func TestDiscovery_ListingFollowsOwnershipTransfer(t *testing.T) {
 }
 
 func TestDiscovery_HiddenTribeCausesNoRecommendation(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	own := p.run("ann", "Tribes.Create", `request_id: "2" name: "Shelter" visibility: PUBLIC tags: "help"`).(*pb.CreateTribeResponse).ConversationId
 	p.run("cat", "Tribes.Create", `request_id: "2" name: "Helpers" visibility: PUBLIC tags: "help"`)

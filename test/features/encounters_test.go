@@ -62,6 +62,7 @@ func (s *server) observeEncounters(user string) string {
 }
 
 func TestEncounters_NotificationDelayHidesTime(t *testing.T) {
+	t.Parallel()
 	s, told := newServer(t), map[string]int{}
 	const pairs = 20
 	for i := range pairs {
@@ -87,6 +88,7 @@ func TestEncounters_NotificationDelayHidesTime(t *testing.T) {
 }
 
 func TestEncounters_UndisclosedEncounterLooksLikeNone(t *testing.T) {
+	t.Parallel()
 	bob := caller(1, "bob")
 	world := func(wait time.Duration, before, after func(*server), reporters ...string) string {
 		s := newServer(t)
@@ -129,6 +131,7 @@ func TestEncounters_UndisclosedEncounterLooksLikeNone(t *testing.T) {
 }
 
 func TestEncounters_UnansweredWaveIsInvisible(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.enableEncounters(ann, "bob")
 	s.reportEncounter(ann, "bob")
@@ -141,6 +144,7 @@ func TestEncounters_UnansweredWaveIsInvisible(t *testing.T) {
 }
 
 func TestEncounters_MutualWaveAllowsMessagesUntilExpiry(t *testing.T) {
+	t.Parallel()
 	me := caller(1, ann)
 	for name, ends := range map[string]func(*server){
 		"forgotten":    func(s *server) { s.Try(me, "Encounters.Forget", &pb.ForgetEncounterRequest{UserId: "bob"}) },
@@ -171,6 +175,7 @@ func TestEncounters_MutualWaveAllowsMessagesUntilExpiry(t *testing.T) {
 }
 
 func TestEncounters_DailyEncounterNotifiesOnceUnlessFriends(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name    string
 		every   int // days
@@ -224,6 +229,7 @@ func (s *server) rowsOfPair(a, b string) (n int) {
 }
 
 func TestEncounters_LeaveNoRows(t *testing.T) {
+	t.Parallel()
 	t.Run("of who keeps them", func(t *testing.T) { checkNoEncounterRows(t, ann) })
 	t.Run("of the other", func(t *testing.T) { checkNoEncounterRows(t, "zoe") })
 }
@@ -274,6 +280,7 @@ func checkNoEncounterRows(t *testing.T, ann string) {
 }
 
 func TestEncounters_WithdrawalDeletesManyEncounters(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.enableEncounters("mia")
 	for c := 'a'; c < 'u'; c++ {
@@ -289,6 +296,7 @@ func TestEncounters_WithdrawalDeletesManyEncounters(t *testing.T) {
 }
 
 func TestEncounters_UnmatchedTokenExpiresInTwoDays(t *testing.T) {
+	t.Parallel()
 	for hours := range 4 { // A day has four parts, and three steps in which rows are deleted.
 		s := newServer(t)
 		s.Wait(time.Duration(hours) * meeting.PartLength)
@@ -310,6 +318,7 @@ func TestEncounters_UnmatchedTokenExpiresInTwoDays(t *testing.T) {
 }
 
 func TestEncounters_OversizedReportChangesNothing(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.enableEncounters(ann)
 	req := &pb.ReportMeetingsRequest{Part: uint32(meeting.PartOf(s.Now()))}
@@ -322,6 +331,7 @@ func TestEncounters_OversizedReportChangesNothing(t *testing.T) {
 }
 
 func TestEncounters_WithdrawalDoesNotResetQuota(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.enableEncounters(ann)
 	for range meeting.MaxWords {
@@ -337,6 +347,7 @@ func TestEncounters_WithdrawalDoesNotResetQuota(t *testing.T) {
 
 // Whom people meet is used for nothing else: no recommendation, no search and no advertisement can read it.
 func TestEncounters_TablesHaveNoOtherReader(t *testing.T) {
+	t.Parallel()
 	key := regexp.MustCompile(`\b(ReportedWords|WaitingWord|Meeting|MeetingLead|Encounter)Key\b`)
 	root, readers := os.DirFS("../.."), map[string]bool{}
 	err := fs.WalkDir(root, ".", func(path string, d fs.DirEntry, err error) error {
@@ -359,6 +370,7 @@ func TestEncounters_TablesHaveNoOtherReader(t *testing.T) {
 
 // The wave arrives after bob has forgotten ann and met her anew, which here is that only his tell is late.
 func TestEncounters_WaveDoesNotOutliveSendersEncounter(t *testing.T) {
+	t.Parallel()
 	s, me, bob := newServer(t), caller(1, ann), caller(1, "bob")
 	s.enableEncounters(ann, "bob")
 	s.reportEncounter(ann, "bob")

@@ -9,6 +9,7 @@ import (
 )
 
 func TestErasure_NoNameOutlivesAllMembers(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	me := s.SignUp(ann)
 	do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "kingfisher tribe"})
@@ -28,8 +29,9 @@ func TestErasure_NoNameOutlivesAllMembers(t *testing.T) {
 }
 
 func TestErasure_KeptTextDoesNotLeaveServer(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
-	s.with(map[string]any{"account_delete_messages": false})
+	s.SetLimits(map[string]any{"account_delete_messages": false})
 	team, all := s.createGroupOfSize(2)
 	req := &pb.OriginalRequest{ConversationId: team, Seq: s.Send(all[1], team, "canary")}
 	doAsServer[*pb.OriginalResponse](s, all[0], req)

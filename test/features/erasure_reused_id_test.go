@@ -25,6 +25,7 @@ func (s *server) reuseID(c entity.Caller) {
 const bobsNumber = 15550000001
 
 func TestErasure_SuccessorIsNoContactOrException(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob, cid := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cid")
 	do[*pb.SaveContactResponse](s, ann, "Contacts.Save", &pb.SaveContactRequest{UserId: "bob", FirstName: "Grandpa"})
@@ -43,6 +44,7 @@ func TestErasure_SuccessorIsNoContactOrException(t *testing.T) {
 }
 
 func TestErasure_SuccessorNeedsMessageRequest(t *testing.T) {
+	t.Parallel()
 	for rule, want := range map[pb.Audience]int{pb.Audience_ACQUAINTED: 1, pb.Audience_NOBODY: 0} {
 		s := newServer(t)
 		ann, bob := s.SignUp("ann"), s.SignUp("bob")
@@ -66,6 +68,7 @@ func TestErasure_SuccessorNeedsMessageRequest(t *testing.T) {
 }
 
 func TestErasure_AddressBookNeedsNewImport(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("found_by_number", true)
 	ann, bob := s.SignUp("ann"), caller(1, "bob")
@@ -104,8 +107,9 @@ func newSuccessorChat(t *testing.T, before func(s *server, ann entity.Caller, ch
 }
 
 func TestErasure_SuccessorGetsNoScheduledMessage(t *testing.T) {
+	t.Parallel()
 	s, ann, bob, chat := newSuccessorChat(t, func(s *server, ann entity.Caller, chat uint64) {
-		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: textContent("happy birthday"), At: s.Now().Add(40 * 24 * time.Hour).UnixMilli()})
+		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: pb.TextContent("happy birthday"), At: s.Now().Add(40 * 24 * time.Hour).UnixMilli()})
 	})
 	s.WaitAndSettle(10 * 24 * time.Hour)
 	if got := s.texts(bob, chat); len(got) != 1 || s.card(bob, ann, 0).MayWrite || s.CountRowsWith("happy birthday") > 0 {
@@ -114,8 +118,9 @@ func TestErasure_SuccessorGetsNoScheduledMessage(t *testing.T) {
 }
 
 func TestErasure_SuccessorClearsOnlyReadableMessages(t *testing.T) {
+	t.Parallel()
 	s, ann, bob, chat := newSuccessorChat(t, func(*server, entity.Caller, uint64) {})
-	s.with(clearingPolicy)
+	s.SetLimits(clearingPolicy)
 	for range 2 {
 		do[*pb.ClearDirectResponse](s, bob, "Directs.Clear", &pb.ClearDirectRequest{ConversationId: chat})
 		if hers, his := s.texts(ann, chat), s.texts(bob, chat); !slices.Equal(hers, []string{"to the first bob"}) || len(his) > 0 {
@@ -127,6 +132,7 @@ func TestErasure_SuccessorClearsOnlyReadableMessages(t *testing.T) {
 }
 
 func TestErasure_DecliningSuccessorKeepsOldChat(t *testing.T) {
+	t.Parallel()
 	s, ann, _, chat := newSuccessorChat(t, func(*server, entity.Caller, uint64) {})
 	do[*pb.DeclineDirectResponse](s, ann, "Directs.Decline", &pb.DeclineDirectRequest{ConversationId: chat})
 	if got := s.dialogs(ann); len(got) != 1 || got[0].Peer == "bob" {
@@ -139,6 +145,7 @@ func TestErasure_DecliningSuccessorKeepsOldChat(t *testing.T) {
 }
 
 func TestErasure_SuccessorProtectsNoOlderMessage(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	chat := s.OpenDirect(ann, bob)
@@ -152,6 +159,7 @@ func TestErasure_SuccessorProtectsNoOlderMessage(t *testing.T) {
 }
 
 func TestErasure_EndsIncomingFriendRequests(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	do[*pb.AskFriendResponse](s, ann, "Friends.Ask", &pb.AskFriendRequest{UserId: "bob"})
@@ -163,6 +171,7 @@ func TestErasure_EndsIncomingFriendRequests(t *testing.T) {
 }
 
 func TestErasure_OldChatStaysListedUntilSuccessorWrites(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	chat := s.OpenDirect(ann, bob)

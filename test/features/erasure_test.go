@@ -42,9 +42,10 @@ func (c *hostFixture) erase(i int) {
 
 // Others go on as before in the group of an erased owner, however many they are.
 func TestErasure_OwnerOfLargeGroup(t *testing.T) {
+	t.Parallel()
 	c := newHostFixture(t)
 	club := c.createGroup("club", *members)
-	must[*pb.SendResponse](c, c.person(0), "Messages.Send", &pb.SendRequest{ConversationId: club, Content: textContent("welcome")})
+	must[*pb.SendResponse](c, c.person(0), "Messages.Send", &pb.SendRequest{ConversationId: club, Content: pb.TextContent("welcome")})
 	c.erase(0)
 	group := must[*pb.GetGroupResponse](c, c.person(1), "Groups.Get", &pb.GetGroupRequest{ConversationId: club})
 	if group.Role != pb.Role_OWNER || int(group.Members) != *members-1 {
@@ -57,6 +58,7 @@ var dialogs = flag.Int("dialogs", 700, "how many people know the person who is e
 
 // Somebody who knows thousands of people is forgotten by all of them, in pages.
 func TestErasure_ReachesEveryConversation(t *testing.T) {
+	t.Parallel()
 	c := newHostFixture(t)
 	for i := 1; i <= *dialogs; i++ {
 		must[*pb.OpenDirectResponse](c, c.person(i), "Directs.Open", &pb.OpenDirectRequest{UserId: "person0"})
@@ -83,6 +85,7 @@ func TestErasure_ReachesEveryConversation(t *testing.T) {
 }
 
 func TestErasure_GroupStaysProtectedWithoutFormerAdmin(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	team, all := s.createGroupOfSize(3)
 	do[*pb.SetRoleResponse](s, all[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: team, UserId: all[1].User, Role: pb.Role_ADMIN})
@@ -98,6 +101,7 @@ func TestErasure_GroupStaysProtectedWithoutFormerAdmin(t *testing.T) {
 }
 
 func TestErasure_GroupOutlivesOwnerAndFirstMembers(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	team := s.CreateGroup(alice)
@@ -108,12 +112,13 @@ func TestErasure_GroupOutlivesOwnerAndFirstMembers(t *testing.T) {
 	}
 	s.Join(bob, team)
 	s.DeleteAccount(alice)
-	if _, refused := s.Try(bob, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: textContent("hello")}); refused != nil {
+	if _, refused := s.Try(bob, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: pb.TextContent("hello")}); refused != nil {
 		t.Errorf("bob gets %v, want to be the owner", refused)
 	}
 }
 
 func TestErasure_DeletesCopiesOfDeletedOriginal(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob := s.SignUp("alice"), s.SignUp("bob")
 	ab := s.OpenDirect(alice, bob)
@@ -129,6 +134,7 @@ func TestErasure_DeletesCopiesOfDeletedOriginal(t *testing.T) {
 }
 
 func TestErasure_KeptCopiesAreAnonymous(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("account_delete_messages", false)
 	alice, bob := s.SignUp("alice"), s.SignUp("bob")
@@ -142,6 +148,7 @@ func TestErasure_KeptCopiesAreAnonymous(t *testing.T) {
 
 // A guardian and their ward are erased at the same moment, so each tells the other to forget them.
 func TestErasure_MutualErasureTerminates(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	mum, mia := s.SignUp("mum"), s.SignUp("mia")
 	s.DeleteAccount(mum)
@@ -160,6 +167,7 @@ func TestErasure_MutualErasureTerminates(t *testing.T) {
 }
 
 func TestErasure_DeletesChannelPostsWithLastAdmin(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := s.SignUp("alice")
 	news := do[*pb.CreateChannelResponse](s, alice, "Channels.Create", &pb.CreateChannelRequest{Name: "news"}).ConversationId
@@ -174,6 +182,7 @@ func TestErasure_DeletesChannelPostsWithLastAdmin(t *testing.T) {
 }
 
 func TestErasure_ReachesConversationUnknownToUser(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := s.SignUp("alice")
 	do[*pb.SetPrivacyResponse](s, alice, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEND_MESSAGE, Audience: pb.Audience_NOBODY})
@@ -189,6 +198,7 @@ func TestErasure_ReachesConversationUnknownToUser(t *testing.T) {
 
 // A user and a name are swept at different times. So each of these rows can outlive the row of the user that has led to it.
 func TestErasure_FindsOrphanedUsernameRow(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		own, other string
 		life       time.Duration
@@ -226,6 +236,7 @@ func TestErasure_FindsOrphanedUsernameRow(t *testing.T) {
 }
 
 func TestErasure_DeletesUnreadablePostsEvenIfMessagesAreKept(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("account_delete_messages", false)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
@@ -236,7 +247,7 @@ func TestErasure_DeletesUnreadablePostsEvenIfMessagesAreKept(t *testing.T) {
 		if kind == pb.Readers_CHOSEN {
 			readers.UserIds = []string{"bob"}
 		}
-		do[*pb.SendResponse](s, ann, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: textContent("diary for " + kind.String()), Readers: readers})
+		do[*pb.SendResponse](s, ann, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: pb.TextContent("diary for " + kind.String()), Readers: readers})
 	}
 	s.DeleteAccount(ann)
 	if s.WaitAndSettle(time.Hour); s.CountRowsWith("diary for ") != 1 || s.CountRowsWith("diary for MEMBERS") != 1 {

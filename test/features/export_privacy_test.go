@@ -24,6 +24,7 @@ import (
 // The comment above the line says why they may know these fields, and that the row exists at all.
 
 func TestAllFeatures_DeclareExportedRows(t *testing.T) {
+	t.Parallel()
 	lines := map[string][]string{}
 	for _, line := range readSeen(t) {
 		if line.words[0] == "copied" {
@@ -61,6 +62,7 @@ func exportedFields(d protoreflect.MessageDescriptor) (names []string) {
 // In each case there are several worlds, in which ann decides differently about somebody. The replies that
 // they get are the same in all of them, so their copies must be, too.
 func TestExport_HidesDecisionsOfOthers(t *testing.T) {
+	t.Parallel()
 	const (
 		leaves, asks = `they Pages.Unfollow user_id: "ann"`, `they Pages.Follow user_id: "ann"`
 		rests        = ""
@@ -105,6 +107,7 @@ func TestExport_HidesDecisionsOfOthers(t *testing.T) {
 
 // The numbers of members count everybody who has ever come.
 func TestExport_HidesCountOfFormerFollowers(t *testing.T) {
+	t.Parallel()
 	copyAfter := func(earlier string) []string {
 		s, me := newObserverFixture(t), caller(1, "contact")
 		for _, who := range []string{earlier, me.User} {

@@ -12,6 +12,7 @@ import (
 
 // Many posts have the same millisecond, one place is busy, and long runs of posts are not for the reader.
 func TestFeed_PaginationIsStableDuringWrites(t *testing.T) {
+	t.Parallel()
 	s, rng := newServer(t), rand.New(rand.NewPCG(3, 4))
 	reader := s.SignUp("reader")
 	var authors []entity.Caller
@@ -23,7 +24,7 @@ func TestFeed_PaginationIsStableDuringWrites(t *testing.T) {
 	}
 	want := map[string]bool{}
 	for n := range 900 {
-		i, req := rng.IntN(len(places))*rng.IntN(2), &pb.SendRequest{Content: textContent(fmt.Sprint(n))}
+		i, req := rng.IntN(len(places))*rng.IntN(2), &pb.SendRequest{Content: pb.TextContent(fmt.Sprint(n))}
 		if req.ConversationId = places[i]; n/150 == 2 || rng.IntN(5) == 0 {
 			req.Readers = &pb.Readers{Kind: pb.Readers_ONLY_ME}
 		} else {
@@ -57,6 +58,7 @@ func TestFeed_PaginationIsStableDuringWrites(t *testing.T) {
 }
 
 func TestFeed_WorksWithinMinimumQueryLimit(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	me := s.SignUp("reader")
 	for i := range 120 {
@@ -78,10 +80,11 @@ func TestFeed_WorksWithinMinimumQueryLimit(t *testing.T) {
 
 // No moderator can see such posts, or delete them.
 func TestFeed_HiddenFloodDoesNotStarveFeed(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	for i := range 3000 {
 		kind := []pb.Readers_Kind{pb.Readers_ONLY_ME, pb.Readers_FRIENDS}[i%2]
-		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: textContent("noise"), Readers: &pb.Readers{Kind: kind}})
+		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: pb.TextContent("noise"), Readers: &pb.Readers{Kind: kind}})
 		if i == 1500 {
 			d.Send(d.people[0], d.tribe, "in between")
 		}
@@ -92,12 +95,13 @@ func TestFeed_HiddenFloodDoesNotStarveFeed(t *testing.T) {
 }
 
 func TestFeed_HiddenCommentsFitMinimumLimits(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 10)
 	for _, p := range d.people[2:] {
 		d.Block(d.people[1], p)
 	}
 	for range 10 {
-		d.publish(textContent("look"))
+		d.publish(pb.TextContent("look"))
 		for _, p := range d.people[2:] {
 			d.Send(p, d.thread, "well")
 		}

@@ -12,6 +12,7 @@ import (
 
 // A page has at least one item, and that has the last message twice, each time with its quote.
 func TestFrames_LargestSyncFits(t *testing.T) {
+	t.Parallel()
 	for _, filler := range []string{"\x01", `"`, "\u2028"} {
 		s, alice, eve := newServer(t), caller(1, "alice"), caller(1, "eve")
 		req := &pb.SendRequest{ConversationId: s.OpenDirect(alice, eve)}
@@ -31,9 +32,10 @@ func TestFrames_LargestSyncFits(t *testing.T) {
 }
 
 func TestFrames_JSONPageFits(t *testing.T) {
-	marked := textContent(strings.Repeat(`"`, 700))
+	t.Parallel()
+	marked := pb.TextContent(strings.Repeat(`"`, 700))
 	marked.GetText().Entities = slices.Repeat([]*pb.TextEntity{{Type: "b", Offset: 100, Length: 100}}, 100)
-	for name, content := range map[string]*pb.Content{"control characters": textContent(strings.Repeat("\x01", 4096)), "entities": marked} {
+	for name, content := range map[string]*pb.Content{"control characters": pb.TextContent(strings.Repeat("\x01", 4096)), "entities": marked} {
 		s, alice := newServer(t), caller(1, "alice")
 		team := s.CreateGroup(alice)
 		for range 60 {
@@ -47,6 +49,7 @@ func TestFrames_JSONPageFits(t *testing.T) {
 }
 
 func TestFrames_FriendsPageWithTagsFits(t *testing.T) {
+	t.Parallel()
 	const friends = 200
 	s, alice := newServer(t), caller(1, "alice")
 	do[*pb.SetFriendRulesResponse](s, alice, "Friends.SetRules", &pb.SetFriendRulesRequest{Rule: pb.FriendRules_AT_ONCE})

@@ -13,6 +13,7 @@ import (
 // Five devices send a guess each before the first of them has a reply. The last one is right, but
 // three wrong ones are counted before it.
 func TestFriends_ConcurrentGuessesAreLimited(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := caller(1, "ann"), caller(1, "bob")
 	do[*pb.SetFriendRulesResponse](s, ann, "Friends.SetRules", &pb.SetFriendRulesRequest{
@@ -53,6 +54,7 @@ func TestFriends_ConcurrentGuessesAreLimited(t *testing.T) {
 }
 
 func TestFriends_AutoAcceptRespectsLimit(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("max_friends", 2)
 	star := s.SignUp("star")

@@ -11,6 +11,7 @@ import (
 )
 
 func TestGroups_AddsByOneUserAreLimited(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	s.OpenDirect(ann, bob)
@@ -35,6 +36,7 @@ func TestGroups_AddsByOneUserAreLimited(t *testing.T) {
 }
 
 func TestGroups_RemovedMemberIsInvitedNotAdded(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	s.OpenDirect(ann, bob)
@@ -47,6 +49,7 @@ func TestGroups_RemovedMemberIsInvitedNotAdded(t *testing.T) {
 }
 
 func TestGroups_UnusableInvitationEnds(t *testing.T) {
+	t.Parallel()
 	for name, end := range map[string]func(*server, entity.Caller, uint64){
 		"left": func(s *server, c entity.Caller, id uint64) {
 			do[*pb.LeaveResponse](s, c, "Groups.Leave", &pb.LeaveRequest{ConversationId: id})
@@ -65,6 +68,7 @@ func TestGroups_UnusableInvitationEnds(t *testing.T) {
 }
 
 func TestGroups_AddsByAllUsersAreLimited(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
 	seed := s.CreateGroup(ann)
@@ -81,6 +85,7 @@ func TestGroups_AddsByAllUsersAreLimited(t *testing.T) {
 }
 
 func TestGroups_InvitingStrangersHasDailyQuota(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	eve := s.SignUp("eve")
 	invites := func(from int) *entity.Error {
@@ -100,6 +105,7 @@ func TestGroups_InvitingStrangersHasDailyQuota(t *testing.T) {
 }
 
 func TestGroups_InviteAllIgnoresLargeGroupAcquaintance(t *testing.T) {
+	t.Parallel()
 	for most, added := range map[int]bool{3: true, 2: false} {
 		s := newServer(t)
 		s.SetLimit("max_acquainted", most)
@@ -115,6 +121,7 @@ func TestGroups_InviteAllIgnoresLargeGroupAcquaintance(t *testing.T) {
 }
 
 func TestGroups_InvitationLimitRevealsNoSubscriber(t *testing.T) {
+	t.Parallel()
 	for _, key := range []string{"max_invitations_per_day", "max_invitations"} {
 		s := newServer(t)
 		s.SetLimit(key, 1)
@@ -135,6 +142,7 @@ func TestGroups_InvitationLimitRevealsNoSubscriber(t *testing.T) {
 }
 
 func TestGroups_OpenInvitationsRevealNoSubscriber(t *testing.T) {
+	t.Parallel()
 	gets := func(subscribes bool) bool {
 		s := newServer(t)
 		s.SetLimits(map[string]any{"max_invitations": 2, "invitation_window": 24 * time.Hour})
@@ -158,6 +166,7 @@ func TestGroups_OpenInvitationsRevealNoSubscriber(t *testing.T) {
 }
 
 func TestGroups_InvitationEndsWithRightToInvite(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
 	club := s.createClosedGroup(ann, "bob")

@@ -212,7 +212,7 @@ func TestGroups_ThousandsOfMembers(t *testing.T) {
 	lap(fmt.Sprintf("a message costs %+v, and in a group of three %+v", large, small))
 
 	must[*pb.DissolveResponse](c, owner, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: team})
-	late := c.ask(c.person(many-1), "Messages.Send", &pb.SendRequest{ConversationId: team, Content: textContent("too late")})
+	late := c.ask(c.person(many-1), "Messages.Send", &pb.SendRequest{ConversationId: team, Content: pb.TextContent("too late")})
 	if late.Err == nil || late.Err.Code != entity.NotFound {
 		t.Errorf("a message after the dissolution: %v, %v; want not found", late.Reply, late.Err)
 	}
@@ -253,7 +253,7 @@ func (c *hostFixture) measure(group uint64) (cost sendCost) {
 	}()
 	rows := &rowCounter{Reader: view}
 	m := entity.NewMemory(entity.Conversation(c.tenant, group), func() (entity.Reader, func()) { return rows, func() {} })
-	call := c.newCall(c.person(1), "Messages.Send", &pb.SendRequest{ConversationId: group, Content: textContent("hello")})
+	call := c.newCall(c.person(1), "Messages.Send", &pb.SendRequest{ConversationId: group, Content: pb.TextContent("hello")})
 	send := func() {
 		out := m.Step(c.reg, call, entity.Env{Now: time.Now(), Policy: c.policy})
 		if out.Err != nil {

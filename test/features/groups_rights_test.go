@@ -31,6 +31,7 @@ func contentOf(t *testing.T, text string) *pb.Content {
 }
 
 func TestGroups_ContentRightsApplyToEveryMethod(t *testing.T) {
+	t.Parallel()
 	const image, video = `image{media{ref:"a"}}`, `video{media{ref:"b"} poster{media{ref:"c"}}}`
 	for _, c := range []struct {
 		right   pb.Right_Kind
@@ -85,6 +86,7 @@ func TestGroups_ContentRightsApplyToEveryMethod(t *testing.T) {
 }
 
 func TestGroups_ContentRightsApplyToPostsAndComments(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	tribe := s.createPublicTribe(ann)
@@ -104,6 +106,7 @@ func TestGroups_ContentRightsApplyToPostsAndComments(t *testing.T) {
 }
 
 func TestGroups_RestrictionSyncsOnlyToItsTarget(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob, cat := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat")
 	team := s.CreateGroup(ann)
@@ -121,6 +124,7 @@ func TestGroups_RestrictionSyncsOnlyToItsTarget(t *testing.T) {
 }
 
 func TestGroups_AdminLogKeepsOriginalOnlyIfAllowed(t *testing.T) {
+	t.Parallel()
 	const secret = "tulips"
 	for name, c := range map[string]struct {
 		kept bool
@@ -130,11 +134,11 @@ func TestGroups_AdminLogKeepsOriginalOnlyIfAllowed(t *testing.T) {
 			return tribe, s.Send(bob, tribe, secret)
 		}},
 		"without the policy": {false, func(s *server, _, bob entity.Caller, tribe uint64) (uint64, uint64) {
-			s.with(nil)
+			s.SetLimits(nil)
 			return tribe, s.Send(bob, tribe, secret)
 		}},
 		"shortly before the tenant deletes it": {false, func(s *server, _, bob entity.Caller, tribe uint64) (uint64, uint64) {
-			s.with(map[string]any{"admin_log_originals": true, "message_life": 47 * time.Hour})
+			s.SetLimits(map[string]any{"admin_log_originals": true, "message_life": 47 * time.Hour})
 			return tribe, s.Send(bob, tribe, secret)
 		}},
 		"in a small group": {false, func(s *server, ann, bob entity.Caller, _ uint64) (uint64, uint64) {
@@ -143,7 +147,7 @@ func TestGroups_AdminLogKeepsOriginalOnlyIfAllowed(t *testing.T) {
 			return team, s.Send(bob, team, secret)
 		}},
 		"for fewer": {false, func(s *server, _, bob entity.Caller, tribe uint64) (uint64, uint64) {
-			return tribe, do[*pb.SendResponse](s, bob, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: textContent(secret), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}).Seq
+			return tribe, do[*pb.SendResponse](s, bob, "Messages.Send", &pb.SendRequest{ConversationId: tribe, Content: pb.TextContent(secret), Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}).Seq
 		}},
 		"with auto-delete": {false, func(s *server, ann, bob entity.Caller, tribe uint64) (uint64, uint64) {
 			do[*pb.SetAutoDeleteResponse](s, ann, "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: tribe, Seconds: 86400})
@@ -158,7 +162,7 @@ func TestGroups_AdminLogKeepsOriginalOnlyIfAllowed(t *testing.T) {
 		}},
 	} {
 		s := newServer(t)
-		s.with(map[string]any{"admin_log_originals": true})
+		s.SetLimits(map[string]any{"admin_log_originals": true})
 		ann, bob := s.SignUp("ann"), s.SignUp("bob")
 		tribe := s.createPublicTribe(ann)
 		s.Join(bob, tribe)
@@ -174,8 +178,9 @@ func TestGroups_AdminLogKeepsOriginalOnlyIfAllowed(t *testing.T) {
 }
 
 func TestGroups_OriginalsRespectVisibilityAndErasure(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
-	s.with(map[string]any{"admin_log_originals": true, "large_above": 2, "small_below": 1, "account_delete_messages": false})
+	s.SetLimits(map[string]any{"admin_log_originals": true, "large_above": 2, "small_below": 1, "account_delete_messages": false})
 	ann, bob, cat, dan := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat"), s.SignUp("dan")
 	team, hidden := s.CreateGroup(ann), true
 	do[*pb.ChangeGroupResponse](s, ann, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: team, HistoryHidden: &hidden})
@@ -187,7 +192,7 @@ func TestGroups_OriginalsRespectVisibilityAndErasure(t *testing.T) {
 	seq := s.Send(bob, team, "tulips")
 	s.Join(dan, team)
 	do[*pb.SetRoleResponse](s, ann, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: team, UserId: dan.User, Role: pb.Role_ADMIN})
-	do[*pb.EditResponse](s, bob, "Messages.Edit", &pb.EditRequest{ConversationId: team, Seq: seq, Content: textContent("roses")})
+	do[*pb.EditResponse](s, bob, "Messages.Edit", &pb.EditRequest{ConversationId: team, Seq: seq, Content: pb.TextContent("roses")})
 	if log := s.adminLog(ann, team); !strings.Contains(log, "tulips") || !strings.Contains(log, "roses") {
 		t.Errorf("the owner's log = %s, want both texts", log)
 	}
@@ -200,6 +205,7 @@ func TestGroups_OriginalsRespectVisibilityAndErasure(t *testing.T) {
 }
 
 func TestGroups_AdminLogIsReadAndPurgedInPages(t *testing.T) {
+	t.Parallel()
 	const people = 450
 	s := newServer(t)
 	ann := s.SignUp("ann")
@@ -230,6 +236,7 @@ func TestGroups_AdminLogIsReadAndPurgedInPages(t *testing.T) {
 }
 
 func TestGroups_JoinRequestLeavesNoRows(t *testing.T) {
+	t.Parallel()
 	for _, then := range []string{"waits", "declined", "banned"} {
 		s := newServer(t)
 		ann, bob := s.SignUp("ann"), s.SignUp("robert")
@@ -254,6 +261,7 @@ func TestGroups_JoinRequestLeavesNoRows(t *testing.T) {
 }
 
 func TestGroups_JoinRequestCarriesNoTextToMinor(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	kim, _ := s.declareAge("kim", "2011-06-15")
 	ned, _ := s.declareAge("ned", "1980-06-15")
@@ -265,6 +273,7 @@ func TestGroups_JoinRequestCarriesNoTextToMinor(t *testing.T) {
 }
 
 func TestGroups_RolesLinksAndRequestsAreLimited(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	team := s.CreateGroup(ann)
@@ -314,8 +323,9 @@ func TestGroups_RolesLinksAndRequestsAreLimited(t *testing.T) {
 }
 
 func TestGroups_ServerKeyReadsNoMessageInAdminLog(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
-	s.with(map[string]any{"admin_log_originals": true})
+	s.SetLimits(map[string]any{"admin_log_originals": true})
 	ann, key := s.SignUp("ann"), entity.KeyCaller(1, "shop", "")
 	tribe := s.createPublicTribe(ann)
 	do[*pb.RevokeResponse](s, key, "Messages.Revoke", &pb.RevokeRequest{ConversationId: tribe, Seq: s.Send(ann, tribe, "canary")})

@@ -27,6 +27,7 @@ func (s *server) invitations(c entity.Caller) int {
 }
 
 func TestGroups_MemberCanAlwaysLeave(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, eve := s.SignUp("alice"), s.SignUp("eve")
 	s.OpenDirect(alice, eve)
@@ -40,6 +41,7 @@ func TestGroups_MemberCanAlwaysLeave(t *testing.T) {
 }
 
 func TestGroups_StrangersSeeNoRoleOfAddedMember(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []string{"channel", "open group", "closed group"} {
 		t.Run(kind, func(t *testing.T) {
 			s := newServer(t)
@@ -83,6 +85,7 @@ func TestGroups_StrangersSeeNoRoleOfAddedMember(t *testing.T) {
 }
 
 func TestGroups_BlockerDoesNotInheritOpenGroup(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
 	id := s.createClosedGroup(eve)
@@ -100,6 +103,7 @@ func TestGroups_BlockerDoesNotInheritOpenGroup(t *testing.T) {
 }
 
 func TestGroups_BlockerDoesNotInheritFromErasedOwner(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	ann, _ := s.declareAge("ann", adult)
 	bob, _ := s.declareAge("bob", adult)
@@ -117,6 +121,7 @@ func TestGroups_BlockerDoesNotInheritFromErasedOwner(t *testing.T) {
 }
 
 func TestGroups_BlockerGetsNoRoleInClosedGroup(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, eve := s.SignUp("ann"), s.SignUp("eve")
 	s.OpenDirect(ann, eve)
@@ -130,6 +135,7 @@ func TestGroups_BlockerGetsNoRoleInClosedGroup(t *testing.T) {
 }
 
 func TestGroups_BlockerDoesNotInheritClosedGroup(t *testing.T) {
+	t.Parallel()
 	for _, how := range []string{"joined", "wrote", "silent"} {
 		s := newServer(t)
 		ann, eve := s.SignUp("ann"), s.SignUp("eve")
@@ -151,6 +157,7 @@ func TestGroups_BlockerDoesNotInheritClosedGroup(t *testing.T) {
 }
 
 func TestGroups_BlockerGetsNoRoleViaSecondAccount(t *testing.T) {
+	t.Parallel()
 	for _, way := range []string{"gives a role", "leaves", "opens", "is known to ann"} {
 		s := newServer(t)
 		ann, eve, alt := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("alt")
@@ -181,6 +188,7 @@ func TestGroups_BlockerGetsNoRoleViaSecondAccount(t *testing.T) {
 }
 
 func TestGroups_DeclinedInvitationNeedsAnotherInviter(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob, eve := s.SignUp("alice"), s.SignUp("bob"), s.SignUp("eve")
 	club := s.createClosedGroup(eve, "alice", "bob")
@@ -195,6 +203,7 @@ func TestGroups_DeclinedInvitationNeedsAnotherInviter(t *testing.T) {
 }
 
 func TestGroups_StrangerCannotFillInvitations(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, eve := s.SignUp("alice"), s.SignUp("eve")
 	for range 100 {
@@ -207,6 +216,7 @@ func TestGroups_StrangerCannotFillInvitations(t *testing.T) {
 }
 
 func TestGroups_AdminWithdrawsInvitation(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, eve := s.SignUp("alice"), s.SignUp("eve")
 	club := s.createClosedGroup(alice, "eve")
@@ -217,6 +227,7 @@ func TestGroups_AdminWithdrawsInvitation(t *testing.T) {
 }
 
 func TestGroups_InvitesMaximumNumber(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("max_invitations_per_day", 2000)
 	alice := caller(1, "alice")
@@ -233,12 +244,14 @@ func TestGroups_InvitesMaximumNumber(t *testing.T) {
 }
 
 func TestGroups_NameRejectsNUL(t *testing.T) {
+	t.Parallel()
 	if _, refused := newServer(t).Try(caller(1, "alice"), "Groups.Create", &pb.CreateGroupRequest{Name: "\x00"}); refused == nil {
 		t.Error("the group was created, want a refusal")
 	}
 }
 
 func TestGroups_BlockedUserCannotEndOthersInvitation(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob, eve := s.SignUp("alice"), s.SignUp("bob"), s.SignUp("eve")
 	team := do[*pb.CreateGroupResponse](s, alice, "Groups.Create", &pb.CreateGroupRequest{Name: "team", UserIds: []string{"bob", "eve"}}).ConversationId
@@ -253,8 +266,9 @@ func TestGroups_BlockedUserCannotEndOthersInvitation(t *testing.T) {
 }
 
 func TestGroups_TransferWorksAtAdminLimit(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
-	s.with(map[string]any{"max_admins": 1})
+	s.SetLimits(map[string]any{"max_admins": 1})
 	team, all := s.createGroupOfSize(2)
 	do[*pb.SetRoleResponse](s, all[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: team, UserId: all[1].User, Role: pb.Role_OWNER})
 	staff := do[*pb.GroupMembersResponse](s, all[0], "Groups.Members", &pb.GroupMembersRequest{ConversationId: team, Admins: true}).Members
@@ -264,6 +278,7 @@ func TestGroups_TransferWorksAtAdminLimit(t *testing.T) {
 }
 
 func TestGroups_AdminInheritsDespiteBlockingFormerFounder(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, dan, olga := s.SignUp("ann"), s.SignUp("dan"), s.SignUp("olga")
 	s.OpenDirect(ann, dan)
@@ -280,6 +295,7 @@ func TestGroups_AdminInheritsDespiteBlockingFormerFounder(t *testing.T) {
 // TestGroups_FormerMembersCostNoReads lets more people join and leave a group than the number of rows
 // that a Step may read.
 func TestGroups_FormerMembersCostNoReads(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	pol, _ := policy.Profile("dev")
 	entity.StepReads.Set(&pol, 1000)

@@ -37,6 +37,7 @@ func (f guardianFixture) accepts(c entity.Caller, code string) bool {
 }
 
 func TestGuardians_MinorCanRevokeLeakedCode(t *testing.T) {
+	t.Parallel()
 	for name, end := range map[string]func(f guardianFixture){
 		"by a new one": func(f guardianFixture) { f.code(true) },
 		"by signing out": func(f guardianFixture) {
@@ -63,6 +64,7 @@ func TestGuardians_MinorCanRevokeLeakedCode(t *testing.T) {
 }
 
 func TestGuardians_BlockedUserCannotReplaceGuardian(t *testing.T) {
+	t.Parallel()
 	f := newGuardianFixture(t)
 	f.accepts(f.mum, f.code(false))
 	f.Block(f.kim, f.ex)

@@ -1,142 +1,63 @@
+// Package features_test tests the features of actors/feature together, without a gateway.
+//
+// Files are named <feature>_<aspect>_test.go and tests TestFeature_Rule. Every feature must also pass:
+//
+//   - TestScripts, which runs the .txt scripts in its folder;
+//   - TestAllFeatures_*, which check rules for every method, partly against its .seen file;
+//   - TestCrash and TestSoak, which simulate random calls. TestMutants tests the simulation itself.
 package features_test
 
 import (
-	"bytes"
 	"fmt"
+	"sync"
 	"testing"
-	"time"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"kith/actors/entity"
 	"kith/actors/feature"
+	"kith/actors/featuretest"
 	"kith/actors/pb"
-	"kith/actors/policy"
-	"kith/actors/sim"
 )
 
 // featureDir contains one folder per feature, with its scripts and its .seen file.
 const featureDir = "../../actors/feature/"
 
-// A server is a sim.Server whose calls a test makes in Go, where a script would be long.
-type server struct {
-	*sim.Server
-	T        *testing.T
-	Registry *entity.Registry
-	Requests int
+// skipIfShort skips a test that needs more than a second of CPU time.
+func skipIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("slow")
+	}
 }
 
+// server extends featuretest.Server with the helpers of particular features.
+type server struct{ *featuretest.Server }
+
+// sharedRegistry has all features. It is read-only, and too slow to build for each server.
+var sharedRegistry = sync.OnceValues(func() (*entity.Registry, error) { return entity.New(feature.All...) })
+
 func newServer(t *testing.T) *server {
-	reg, err := entity.New(feature.All...)
+	reg, err := sharedRegistry()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &server{Server: sim.NewServer(reg), T: t, Registry: reg}
+	return &server{featuretest.NewServer(t, reg)}
 }
 
 func caller(tenant entity.Tenant, user string) entity.Caller {
 	return entity.UserCaller(tenant, user, "phone")
 }
 
-// Try makes a call and returns its reply or its refusal.
-func (s *server) Try(c entity.Caller, method string, req proto.Message) (proto.Message, *entity.Error) {
-	s.T.Helper()
-	r := req.ProtoReflect()
-	s.Requests++
-	if fd := r.Descriptor().Fields().ByName("request_id"); fd != nil {
-		r.Set(fd, protoreflect.ValueOfString(fmt.Sprint(s.Requests)))
-	}
-	call, refused := s.Registry.NewCall(s.Registry.ByName(method), c, req)
-	if refused != nil {
-		return nil, refused
-	}
-	out, err := s.Call(call)
-	if err != nil {
-		s.T.Fatalf("%s: %v", method, err)
-	}
-	return out.Reply, out.Err
-}
-
-// do is like try, but a refusal fails the test.
+// do makes a call that must succeed.
 func do[Resp proto.Message](s *server, c entity.Caller, method string, req proto.Message) Resp {
 	s.T.Helper()
-	reply, refused := s.Try(c, method, req)
-	if refused != nil {
-		s.T.Fatalf("%s of %s: %v", method, c.User, refused)
-	}
-	return reply.(Resp)
-}
-
-// OpenDirect opens the direct conversation of two people from both sides, so that both may write.
-func (s *server) OpenDirect(a, b entity.Caller) uint64 {
-	s.T.Helper()
-	do[*pb.OpenDirectResponse](s, a, "Directs.Open", &pb.OpenDirectRequest{UserId: b.User})
-	return do[*pb.OpenDirectResponse](s, b, "Directs.Open", &pb.OpenDirectRequest{UserId: a.User}).ConversationId
-}
-
-func (s *server) CreateGroup(c entity.Caller) uint64 {
-	s.T.Helper()
-	return do[*pb.CreateGroupResponse](s, c, "Groups.Create", &pb.CreateGroupRequest{Name: "team", JoinRule: pb.JoinRule_OPEN}).ConversationId
-}
-
-func (s *server) Send(c entity.Caller, conversation uint64, text string) uint64 {
-	s.T.Helper()
-	return do[*pb.SendResponse](s, c, "Messages.Send", &pb.SendRequest{ConversationId: conversation, Content: textContent(text)}).Seq
-}
-
-func textContent(text string) *pb.Content {
-	return pb.TextContent(text)
-}
-
-func (s *server) CountRowsWith(text string) (n int) {
-	err := s.Rows().Scan(nil, nil, false, func(_, val []byte) bool {
-		if bytes.Contains(val, []byte(text)) {
-			n++
-		}
-		return true
-	})
-	if err != nil {
-		s.T.Fatal(err)
-	}
-	return n
-}
-
-// SignUp creates a user with a server key.
-func (s *server) SignUp(id string) entity.Caller {
-	s.T.Helper()
-	do[*pb.CreateUserResponse](s, entity.KeyCaller(1, "shop", ""), "Users.Create", &pb.CreateUserRequest{UserId: id})
-	return caller(1, id)
-}
-
-// DeleteAccount lets all places forget somebody. Their own rows stay, because nobody keeps the list.
-func (s *server) DeleteAccount(c entity.Caller) {
-	s.T.Helper()
-	do[*pb.DeleteAccountResponse](s, c, "Accounts.Delete", &pb.DeleteAccountRequest{UserId: c.User})
-}
-
-func (s *server) Join(c entity.Caller, group uint64) {
-	s.T.Helper()
-	do[*pb.JoinResponse](s, c, "Groups.Join", &pb.JoinRequest{ConversationId: group})
+	return featuretest.Do[Resp](s.Server, c, method, req)
 }
 
 func (s *server) forwardTo(c entity.Caller, from, to uint64, seqs ...uint64) {
 	s.T.Helper()
 	do[*pb.ForwardResponse](s, c, "Messages.Forward", &pb.ForwardRequest{ConversationId: from, ToConversationId: to, Seqs: seqs})
-}
-
-func (s *server) SetLimit(key string, value any) {
-	pol, _ := policy.Profile("dev")
-	policy.KeyOf(key).Set(&pol, value)
-	s.Policy(pol)
-}
-
-func (s *server) SetLimits(keys map[string]any) {
-	pol, _ := policy.Profile("dev")
-	for key, value := range keys {
-		policy.KeyOf(key).Set(&pol, value)
-	}
-	s.Policy(pol)
 }
 
 // doAsServer makes a call of the server itself, which must succeed.
@@ -153,25 +74,9 @@ func doAsServer[Resp proto.Message](s *server, who entity.Caller, req proto.Mess
 	return out.Reply.(Resp)
 }
 
-func (s *server) Block(c, other entity.Caller) {
-	s.T.Helper()
-	do[*pb.BlockResponse](s, c, "Privacy.Block", &pb.BlockRequest{UserId: other.User})
-}
-
 func (s *server) dialogs(c entity.Caller) []*pb.DialogItem {
 	s.T.Helper()
 	return do[*pb.ListDialogsResponse](s, c, "Dialogs.List", &pb.ListDialogsRequest{}).Dialogs
-}
-
-// WaitAndSettle lets time pass, and some seconds more, so that long work can continue.
-func (s *server) WaitAndSettle(d time.Duration) {
-	s.T.Helper()
-	for range 10 {
-		if err := s.Advance(d); err != nil {
-			s.T.Fatal(err)
-		}
-		d = 2 * time.Second
-	}
 }
 
 // texts returns the texts that a reader finds in a conversation.
@@ -205,36 +110,7 @@ func (s *server) createGroupOfSize(members int) (team uint64, all []entity.Calle
 	return team, all
 }
 
-// CallInternal calls a method that clients cannot call.
-func (s *server) CallInternal(c entity.Caller, method string, req entity.Message) entity.Outcome {
-	s.T.Helper()
-	out, err := s.Call(&entity.Call{Method: s.Registry.ByName(method), To: c.Ref(), Caller: c, Req: req})
-	if err != nil {
-		s.T.Fatal(err)
-	}
-	return out
-}
-
-func (s *server) CountRows(name string) (n int) {
-	_ = s.Rows().Scan(nil, nil, false, func(key, _ []byte) bool { // A model does not fail.
-		if table, _ := s.Registry.TableOf(key); table == name {
-			n++
-		}
-		return true
-	})
-	return n
-}
-
 var minimumLimits = map[string]any{"step_writes": 1000, "step_reads": 2000, "query_asks": 200, "max_tribes_owned": 100}
-
-// AnyRowHas reports whether some bytes are in the key or the value of a row.
-func (s *server) AnyRowHas(b []byte) (found bool) {
-	_ = s.Rows().Scan(nil, nil, false, func(key, val []byte) bool { // A model does not fail.
-		found = bytes.Contains(key, b) || bytes.Contains(val, b)
-		return !found
-	})
-	return found
-}
 
 func (s *server) joinAll(conversationID uint64, users ...string) {
 	s.T.Helper()
@@ -243,22 +119,9 @@ func (s *server) joinAll(conversationID uint64, users ...string) {
 	}
 }
 
-func (s *server) under(key string, value any) {
-	s.T.Helper()
-	p, _ := policy.Profile("dev")
-	policy.KeyOf(key).Set(&p, value)
-	s.Policy(p)
-}
-
 var moderator = entity.KeyCaller(1, "app", "")
 
-func (s *server) Wait(d time.Duration) {
-	if err := s.Advance(d); err != nil {
-		s.T.Fatal(err)
-	}
-}
-
-// ann is the person whom the others look at.
+// ann is the user whom most tests observe.
 const ann = "ann"
 
 // card returns what somebody sees of another person, whom they may know from a conversation.
@@ -267,7 +130,7 @@ func (s *server) card(c, of entity.Caller, via uint64) *pb.PersonItem {
 	return do[*pb.GetPeopleResponse](s, c, "People.Get", &pb.GetPeopleRequest{UserIds: []string{of.User}, ConversationId: via}).People[0]
 }
 
-func (s *server) joins(who string, id uint64) {
+func (s *server) joinAs(who string, id uint64) {
 	s.T.Helper()
 	do[*pb.JoinResponse](s, caller(1, who), "Groups.Join", &pb.JoinRequest{ConversationId: id})
 }
@@ -284,15 +147,6 @@ func (s *server) uploadImage(c entity.Caller) *pb.Content {
 	facts := &pb.FileFacts{Kind: pb.FileFacts_PICTURE, Mime: "image/jpeg", Bytes: 1000, Width: 8, Height: 6}
 	s.CallInternal(c, "Files.Finish", &pb.FinishFileRequest{Ref: ref, Hash: []byte(ref), Facts: facts})
 	return &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: ref}}}}
-}
-
-// with sets the profile dev with other values for some keys.
-func (s *server) with(values map[string]any) {
-	p, _ := policy.Profile("dev")
-	for key, value := range values {
-		policy.KeyOf(key).Set(&p, value)
-	}
-	s.Policy(p)
 }
 
 func (s *server) createPublicTribe(c entity.Caller) uint64 {

@@ -59,6 +59,7 @@ func (w *liveSender) moveTo(to *pb.LivePoint) []*entity.Event {
 }
 
 func TestLive_EndLeavesNoPoint(t *testing.T) {
+	t.Parallel()
 	ann, bob, laptop := caller(1, "ann"), caller(1, "bob"), caller(1, "ann")
 	laptop.Device = "laptop"
 	calls := func(w *liveSender, who entity.Caller, method string, req entity.Message) {
@@ -139,6 +140,7 @@ func TestLive_EndLeavesNoPoint(t *testing.T) {
 }
 
 func TestLive_SurvivesChangesToOtherMembers(t *testing.T) {
+	t.Parallel()
 	s, ann, laptop := newServer(t), caller(1, "ann"), caller(1, "ann")
 	laptop.Device = "laptop"
 	conversationID := s.CreateGroup(ann)
@@ -160,6 +162,7 @@ func TestLive_SurvivesChangesToOtherMembers(t *testing.T) {
 }
 
 func TestLive_ProximityAlertFiresOnce(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	conversationID := s.OpenDirect(caller(1, "ann"), caller(1, "bob"))
 	ann, bob := s.startLive(caller(1, "ann"), conversationID), s.startLive(caller(1, "bob"), conversationID)
@@ -186,6 +189,7 @@ func TestLive_ProximityAlertFiresOnce(t *testing.T) {
 }
 
 func TestLive_NewDistanceDoesNotRepeatAlert(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	conversationID := s.OpenDirect(caller(1, "ann"), caller(1, "bob"))
 	ann, bob := s.startLive(caller(1, "ann"), conversationID), s.startLive(caller(1, "bob"), conversationID)
@@ -208,6 +212,7 @@ func TestLive_NewDistanceDoesNotRepeatAlert(t *testing.T) {
 }
 
 func TestLive_SenderLearnsOnlyOwnExclusions(t *testing.T) {
+	t.Parallel()
 	ann, bob := caller(1, "ann"), caller(1, "bob")
 	for _, direct := range []bool{true, false} {
 		s := newServer(t)
@@ -236,6 +241,7 @@ func TestLive_SenderLearnsOnlyOwnExclusions(t *testing.T) {
 
 // Somebody who gets no point could find it by alerts, or by how long a Move takes that has something to store.
 func TestLive_AlertsRevealNothingToExcludedUser(t *testing.T) {
+	t.Parallel()
 	for _, how := range []string{"blocked", "late"} {
 		s := newServer(t)
 		conversationID := s.CreateGroup(caller(1, "ann"))
@@ -260,6 +266,7 @@ func TestLive_AlertsRevealNothingToExcludedUser(t *testing.T) {
 }
 
 func TestLive_PointHasNoExtraData(t *testing.T) {
+	t.Parallel()
 	s, secret := newServer(t), []byte("a text that no webhook has checked")
 	point := &pb.LivePoint{Latitude: 1}
 	point.ProtoReflect().SetUnknown(protowire.AppendBytes(protowire.AppendTag(nil, 9, protowire.BytesType), secret))
@@ -270,6 +277,7 @@ func TestLive_PointHasNoExtraData(t *testing.T) {
 }
 
 func TestLive_LocationsAreLimited(t *testing.T) {
+	t.Parallel()
 	s, ann := newServer(t), caller(1, "ann")
 	refuses := func(who entity.Caller, conversationID uint64, want string) {
 		t.Helper()
@@ -290,7 +298,7 @@ func TestLive_LocationsAreLimited(t *testing.T) {
 		}
 	}
 	refuses(caller(1, "guest19"), conversationID, "at most 20 people can share a live location in one conversation")
-	s.under("step_reads", 2000)                                                                  // The least that a policy may have.
+	s.SetLimit("step_reads", 2000)                                                               // The least that a policy may have.
 	if got := len(s.startLive(ann, conversationID).moveNorth(0)[0].Audience.Users); got != 200 { // Hers takes the place of her own.
 		t.Errorf("a point goes to %d members, want 200", got)
 	}
@@ -300,6 +308,7 @@ func TestLive_LocationsAreLimited(t *testing.T) {
 
 // Otherwise their apps would take it for ended, and offer no way to stop it.
 func TestLive_SenderFindsLocallyDeletedLocation(t *testing.T) {
+	t.Parallel()
 	s, ann, bob := newServer(t), caller(1, "ann"), caller(1, "bob")
 	conversationID := s.CreateGroup(ann)
 	s.joinAll(conversationID, "bob", "cat")
@@ -313,6 +322,7 @@ func TestLive_SenderFindsLocallyDeletedLocation(t *testing.T) {
 }
 
 func TestLive_EarlyMoveIsIgnored(t *testing.T) {
+	t.Parallel()
 	c := newHostFixture(t)
 	ann, conversationID := c.person(0), c.createGroup("walk", 2)
 	must[*pb.GiveConsentResponse](c, ann, "Consents.Give", &pb.GiveConsentRequest{Purpose: "live_location", Version: 1})

@@ -40,6 +40,7 @@ func (s *server) calendars(who entity.Caller) int {
 }
 
 func TestMeetups_OpeningTribeRevealsNoAddressOfMinor(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
 	owner, kid, stranger := o.people[0], o.people[1], o.SignUp("stranger")
 	show := func(to pb.Conversation_Visibility) (refused *entity.Error) {
@@ -62,6 +63,7 @@ func TestMeetups_OpeningTribeRevealsNoAddressOfMinor(t *testing.T) {
 }
 
 func TestMeetups_AddressCannotMessageMinor(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 3, &pb.CreateGatheringRequest{})
 	owner, stranger, kid := o.people[0], o.people[1], o.people[2]
 	o.correctToMinor(kid)
@@ -79,6 +81,7 @@ func TestMeetups_AddressCannotMessageMinor(t *testing.T) {
 }
 
 func TestMeetups_TokenTheftRevokesCalendars(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.run("dora", "Logins.Enter", `first {id: 1 credential {way: MAIL name: "+mail"}} create: true`)
 	p.run("dora", "Calendars.Open", `request_id: "1"`)
@@ -92,6 +95,7 @@ func TestMeetups_TokenTheftRevokesCalendars(t *testing.T) {
 }
 
 func TestMeetups_BannedOrganisersDoNotUseQuota(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 6, &pb.CreateGatheringRequest{})
 	for _, p := range o.people[1:] {
 		for range 20 {
@@ -107,6 +111,7 @@ func TestMeetups_BannedOrganisersDoNotUseQuota(t *testing.T) {
 }
 
 func TestMeetups_OrganiserCannotSpamPushes(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", tribe, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli())
@@ -124,6 +129,7 @@ func TestMeetups_OrganiserCannotSpamPushes(t *testing.T) {
 }
 
 func TestMeetups_ReminderDoesNotHideCancellation(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 2}})
 	_, _ = o.attend(o.people[1], 1, 0)
 	_, _ = o.attend(o.people[1], 2, 0)
@@ -135,6 +141,7 @@ func TestMeetups_ReminderDoesNotHideCancellation(t *testing.T) {
 }
 
 func TestMeetups_UnreadReminderDoesNotHideMention(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
 	o.rsvp(o.people[1], pb.Attendance_GOING)
 	o.WaitAndSettle(9 * 24 * time.Hour)
@@ -147,6 +154,7 @@ func TestMeetups_UnreadReminderDoesNotHideMention(t *testing.T) {
 }
 
 func TestMeetups_SeatRequiresReadAccess(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{Seats: 1})
 	for _, p := range o.people[1:] {
 		o.rsvp(p, pb.Attendance_GOING)
@@ -159,6 +167,7 @@ func TestMeetups_SeatRequiresReadAccess(t *testing.T) {
 }
 
 func TestMeetups_BlockerIsHiddenFromOrganiser(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 3, &pb.CreateGatheringRequest{})
 	organiser, guest := o.people[1], o.people[2]
 	o.seq = o.create(organiser, &pb.CreateGatheringRequest{})
@@ -172,6 +181,7 @@ func TestMeetups_BlockerIsHiddenFromOrganiser(t *testing.T) {
 }
 
 func TestMeetups_AddedGuestsDoNotJumpWaitlist(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{Seats: 3, Guests: 2})
 	_, _ = o.attend(o.people[1], 1, 2)
 	_, _ = o.attend(o.people[2], 1, 0)
@@ -184,6 +194,7 @@ func TestMeetups_AddedGuestsDoNotJumpWaitlist(t *testing.T) {
 }
 
 func TestMeetups_SeatAdmitsOnePerson(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Seats: 1})
 	o.WaitAndSettle((9*24 + 9) * time.Hour)
 	entered := 0
@@ -201,6 +212,7 @@ func TestMeetups_SeatAdmitsOnePerson(t *testing.T) {
 }
 
 func TestMeetups_BanningModeratorLearnsOfLostSeat(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
 	o.seq = o.create(o.people[1], &pb.CreateGatheringRequest{})
 	o.rsvp(o.people[0], pb.Attendance_GOING)
@@ -213,7 +225,7 @@ func TestMeetups_BanningModeratorLearnsOfLostSeat(t *testing.T) {
 // newFullMeetupFixture returns a tribe in which the second person, an admin, organises all that it can have, and has seats on 120 dates for which the third waits.
 func newFullMeetupFixture(t *testing.T) *meetupFixture {
 	o := &meetupFixture{tribeFixture: newTribeFixture(t, 3)}
-	o.with(minimumLimits)
+	o.SetLimits(minimumLimits)
 	do[*pb.SetRoleResponse](o.server, o.people[0], "Groups.SetRole", &pb.SetRoleRequest{ConversationId: o.tribe, UserId: o.people[1].User, Role: pb.Role_ADMIN})
 	for i := range 300 {
 		if i == 100 || i == 200 {
@@ -229,6 +241,7 @@ func newFullMeetupFixture(t *testing.T) *meetupFixture {
 }
 
 func TestMeetups_BusiestMemberLeavesWithinMinimumLimits(t *testing.T) {
+	t.Parallel()
 	t.Run("ban", func(t *testing.T) {
 		o := newFullMeetupFixture(t)
 		o.ban(o.people[1])
@@ -243,8 +256,9 @@ func TestMeetups_BusiestMemberLeavesWithinMinimumLimits(t *testing.T) {
 }
 
 func TestMeetups_ListsHundredTribesWithinMinimumLimits(t *testing.T) {
+	t.Parallel()
 	o := &meetupFixture{tribeFixture: newTribeFixture(t, 2)}
-	o.with(minimumLimits)
+	o.SetLimits(minimumLimits)
 	for i := range 99 {
 		o.createTribeWithPost(fmt.Sprintf("Club %c%c", 'a'+i/10, 'a'+i%10) + strings.Repeat("x", i%90))
 		o.seq = o.create(o.people[0], &pb.CreateGatheringRequest{})
@@ -259,8 +273,9 @@ func TestMeetups_ListsHundredTribesWithinMinimumLimits(t *testing.T) {
 }
 
 func TestMeetups_RemindsFollowersWithinMinimumLimits(t *testing.T) {
+	t.Parallel()
 	o := &meetupFixture{tribeFixture: newTribeFixture(t, 121)}
-	o.with(minimumLimits)
+	o.SetLimits(minimumLimits)
 	do[*pb.SetPrivacyResponse](o.server, o.people[0], "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
 	o.seq = o.create(o.people[0], &pb.CreateGatheringRequest{Readers: &pb.Readers{Kind: pb.Readers_FOLLOWERS}})
 	for _, p := range o.people[1:] {
@@ -273,6 +288,7 @@ func TestMeetups_RemindsFollowersWithinMinimumLimits(t *testing.T) {
 }
 
 func TestMeetups_FullCalendarOmitsLatestDates(t *testing.T) {
+	t.Parallel()
 	o := &meetupFixture{tribeFixture: newTribeFixture(t, 1)}
 	daily := &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}
 	o.create(o.people[0], &pb.CreateGatheringRequest{Title: "Soon", Repetition: daily})
@@ -287,6 +303,7 @@ func TestMeetups_FullCalendarOmitsLatestDates(t *testing.T) {
 }
 
 func TestMeetups_FastClockDropsNoSeatSilently(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
 	o.rsvp(o.people[1], pb.Attendance_GOING)
 	o.WaitAndSettle(60 * 24 * time.Hour)
@@ -301,6 +318,7 @@ func TestMeetups_FastClockDropsNoSeatSilently(t *testing.T) {
 }
 
 func TestMeetups_RemainingAudienceKeepsSeats(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 3, &pb.CreateGatheringRequest{Seats: 1})
 	o.rsvp(o.people[1], pb.Attendance_GOING)
 	o.rsvp(o.people[2], pb.Attendance_GOING)
@@ -312,6 +330,7 @@ func TestMeetups_RemainingAudienceKeepsSeats(t *testing.T) {
 }
 
 func TestMeetups_NewAddressNotifiesOnceForAllDates(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 4}})
 	for date := range uint32(3) {
 		_, _ = o.attend(o.people[1], date+2, 0)
@@ -324,6 +343,7 @@ func TestMeetups_NewAddressNotifiesOnceForAllDates(t *testing.T) {
 }
 
 func TestMeetups_BlockedModeratorGetsNoSeatOrAddress(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	seq := p.run("bob", "Gatherings.Create", `conversation_id: %d title: "Dinner" zone: "UTC" starts: "2026-01-03T10:00" ends: "2026-01-03T11:00" address: "5 Elm St"`, tribe).(*pb.CreateGatheringResponse).Seq

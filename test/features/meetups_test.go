@@ -56,6 +56,7 @@ func (o *meetupFixture) countNotified(why pb.PostNotice_Why) (n int) {
 }
 
 func TestMeetups_LargeWaitlistIsProcessedInPages(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 351, &pb.CreateGatheringRequest{Seats: 10})
 	for i, p := range o.people[1:] {
 		if got, want := o.rsvp(p, pb.Attendance_GOING).Place, max(0, i-9); int(got) != want {
@@ -78,6 +79,7 @@ func TestMeetups_LargeWaitlistIsProcessedInPages(t *testing.T) {
 
 // The tells of a tribe wait in one line, with those of its bans and erasures.
 func TestMeetups_RepeatedReschedulingNotifiesOnce(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 200, &pb.CreateGatheringRequest{})
 	for _, p := range o.people[1:] {
 		o.rsvp(p, pb.Attendance_GOING)
@@ -95,6 +97,7 @@ func TestMeetups_RepeatedReschedulingNotifiesOnce(t *testing.T) {
 }
 
 func TestMeetups_DeletionNotifiesAttendees(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 251, &pb.CreateGatheringRequest{Seats: 120})
 	for _, p := range o.people[1:250] {
 		o.rsvp(p, pb.Attendance_GOING)
@@ -107,6 +110,7 @@ func TestMeetups_DeletionNotifiesAttendees(t *testing.T) {
 }
 
 func TestMeetups_ErasureFreesSeatAndDeletesAddress(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{Seats: 1})
 	o.SetLimit("account_delete_messages", false)
 	o.rsvp(o.people[1], pb.Attendance_GOING)
@@ -124,6 +128,7 @@ func TestMeetups_ErasureFreesSeatAndDeletesAddress(t *testing.T) {
 
 // Somebody who has answered for as many dates as they can must still be able to leave, or be banned.
 func TestMeetups_FullTribeStaysWithinLimits(t *testing.T) {
+	t.Parallel()
 	long := &pb.CreateGatheringRequest{Description: strings.Repeat("\"🛶", 500), Address: strings.Repeat("🛶", 300), Seats: 1, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}
 	o := newMeetupFixture(t, 3, long)
 	seqs, refused := []uint64{o.seq}, (*entity.Error)(nil)
@@ -162,6 +167,7 @@ func TestMeetups_FullTribeStaysWithinLimits(t *testing.T) {
 }
 
 func TestMeetups_DatesArePaginatedInOrder(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 5}})
 	for _, readers := range []pb.Readers_Kind{pb.Readers_ONLY_ME, pb.Readers_MEMBERS} {
 		do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{
@@ -184,6 +190,7 @@ func TestMeetups_DatesArePaginatedInOrder(t *testing.T) {
 }
 
 func TestMeetups_RemovedAttendeeCanBeReadmitted(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, seq := p.createMutedMeetup()
 	p.run("ann", "Gatherings.TurnAway", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
@@ -195,6 +202,7 @@ func TestMeetups_RemovedAttendeeCanBeReadmitted(t *testing.T) {
 }
 
 func TestMeetups_NewMemberDoesNotSeePrivateAttendee(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{})
 	open, reserved, eve := o.people[1], o.people[2], o.people[3]
 	do[*pb.SetPrivacyResponse](o.server, reserved, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_PROFILE, Audience: pb.Audience_ACQUAINTED})
@@ -208,6 +216,7 @@ func TestMeetups_NewMemberDoesNotSeePrivateAttendee(t *testing.T) {
 
 // Anybody who has its address can ask for it many times at once, and not read the answers.
 func TestMeetups_CalendarSizeIsBounded(t *testing.T) {
+	t.Parallel()
 	long := &pb.CreateGatheringRequest{Description: strings.Repeat("🛶", 1000), Address: strings.Repeat("🛶", 300), Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}
 	o := newMeetupFixture(t, 1, long)
 	for range 9 {
@@ -219,6 +228,7 @@ func TestMeetups_CalendarSizeIsBounded(t *testing.T) {
 }
 
 func TestMeetups_FloodKeepsAnsweredDatesInCalendar(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 3, &pb.CreateGatheringRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
 	o.rsvp(o.people[1], pb.Attendance_GOING)
 	for range 10 {
@@ -230,6 +240,7 @@ func TestMeetups_FloodKeepsAnsweredDatesInCalendar(t *testing.T) {
 }
 
 func TestMeetups_FewMembersCannotExhaustQuota(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 16, &pb.CreateGatheringRequest{})
 	for _, p := range o.people[1:15] {
 		for range 20 {
@@ -240,8 +251,9 @@ func TestMeetups_FewMembersCannotExhaustQuota(t *testing.T) {
 }
 
 func TestMeetups_CannotOutlastPostOrFile(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
-	o.with(map[string]any{"message_life": 720 * time.Hour, "file_life": 168 * time.Hour})
+	o.SetLimits(map[string]any{"message_life": 720 * time.Hour, "file_life": 168 * time.Hour})
 	ann := o.people[0]
 	if _, refused := o.Try(ann, "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})); refused == nil {
 		t.Error("a gathering is accepted that its post will not live to see")
@@ -255,6 +267,7 @@ func TestMeetups_CannotOutlastPostOrFile(t *testing.T) {
 }
 
 func TestMeetups_PastDatesLeaveRoomInCalendar(t *testing.T) {
+	t.Parallel()
 	for series, description := range map[int]string{19: "", 6: strings.Repeat("ж", 1000)} {
 		o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
 		for range series {
@@ -270,6 +283,7 @@ func TestMeetups_PastDatesLeaveRoomInCalendar(t *testing.T) {
 }
 
 func TestMeetups_CancellationFreesQuota(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 1, &pb.CreateGatheringRequest{})
 	for range 99 {
 		o.create(o.people[0], &pb.CreateGatheringRequest{})
@@ -286,6 +300,7 @@ func TestMeetups_CancellationFreesQuota(t *testing.T) {
 }
 
 func TestMeetups_HiddenMeetupsDoNotUsePublicQuota(t *testing.T) {
+	t.Parallel()
 	o := newMeetupFixture(t, 7, &pb.CreateGatheringRequest{})
 	for _, p := range o.people[1:6] {
 		for range 20 {

@@ -54,11 +54,12 @@ func markedContent(name, value string) *pb.Content {
 // TestMessages_CustomContentIsValidatedEverywhere sends content with every method that clients can send
 // content with.
 func TestMessages_CustomContentIsValidatedEverywhere(t *testing.T) {
+	t.Parallel()
 	c := newUnreadFixture(t, 1, slices.Concat(feature.All, []entity.Feature{gamesFeature})...)
 	who, team := c.members[0], c.team
-	sent := do[*pb.SendResponse](c.server, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: textContent("hello")})
+	sent := do[*pb.SendResponse](c.server, who, "Messages.Send", &pb.SendRequest{ConversationId: team, Content: pb.TextContent("hello")})
 	later := sent.At + 3_600_000
-	waiting := do[*pb.ScheduleResponse](c.server, who, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: textContent("hello"), At: later})
+	waiting := do[*pb.ScheduleResponse](c.server, who, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: pb.TextContent("hello"), At: later})
 	room := do[*pb.CreateRoomResponse](c.server, who, "Rooms.Create", &pb.CreateRoomRequest{Name: "room"}).ConversationId
 	c.Guests = sim.Guests{{}: {who.User}}
 	requests := map[string]func(*pb.Content) proto.Message{
@@ -127,13 +128,14 @@ func hasFieldOfType(in, what protoreflect.MessageDescriptor, above []protoreflec
 // What only a feature sends cannot be edited. If it is a text, its copies are plain texts;
 // otherwise it cannot be forwarded.
 func TestMessages_FeatureContentIsImmutable(t *testing.T) {
+	t.Parallel()
 	c := newUnreadFixture(t, 1, slices.Concat(feature.All, []entity.Feature{gamesFeature})...)
 	who, text := c.members[0], "a cake"
 	custom := c.Send(who, c.team, "hello") + 2 // After the event of the change.
 	marked := custom + 1
 	do[*pb.ChangeGroupResponse](c.server, who, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: c.team, Announcement: &text})
 	for _, seq := range []uint64{custom, marked} {
-		_, refused := c.Try(who, "Messages.Edit", &pb.EditRequest{ConversationId: c.team, Seq: seq, Content: textContent("two cakes")})
+		_, refused := c.Try(who, "Messages.Edit", &pb.EditRequest{ConversationId: c.team, Seq: seq, Content: pb.TextContent("two cakes")})
 		if refused == nil || refused.Code != entity.Denied {
 			t.Errorf("the edit of message %d: %v, want that it is denied", seq, refused)
 		}
@@ -145,12 +147,13 @@ func TestMessages_FeatureContentIsImmutable(t *testing.T) {
 	do[*pb.ForwardResponse](c.server, who, "Messages.Forward", &pb.ForwardRequest{ConversationId: c.team, Seqs: []uint64{marked}, ToConversationId: c.team})
 	page := do[*pb.HistoryResponse](c.server, who, "Messages.History", &pb.HistoryRequest{ConversationId: c.team, Limit: 1})
 	sent := &pb.MessageSent{}
-	if err := sent.UnmarshalVT(page.Events[0].Body); err != nil || !proto.Equal(sent.Content, textContent("x")) {
+	if err := sent.UnmarshalVT(page.Events[0].Body); err != nil || !proto.Equal(sent.Content, pb.TextContent("x")) {
 		t.Errorf("the copy has the content %v (%v), want a plain text", sent.Content, err)
 	}
 }
 
 func TestMessages_ContentTypeHasOneOwner(t *testing.T) {
+	t.Parallel()
 	chess := entity.Feature{Name: "chess", Parts: []entity.Part{conversation.Content("poll", conversation.ContentRules{})}}
 	_, err := entity.New(slices.Concat(feature.All, []entity.Feature{chess})...)
 	if want := `polls and chess both define conversation.ContentRules "poll"`; err == nil || !strings.Contains(err.Error(), want) {

@@ -15,12 +15,13 @@ import (
 var clearingPolicy = map[string]any{"revoke_direct_by_either": true, "revoke_window_direct": policy.Unlimited}
 
 func TestMessages_ClearingNeedsRightToRevokeAll(t *testing.T) {
+	t.Parallel()
 	for name, pol := range map[string]map[string]any{
 		"only their own":  {"revoke_window_direct": policy.Unlimited},
 		"only for a time": {"revoke_direct_by_either": true},
 	} {
 		s := newServer(t)
-		s.with(pol)
+		s.SetLimits(pol)
 		ann, bob := caller(1, "ann"), caller(1, "bob")
 		chat := s.OpenDirect(ann, bob)
 		s.Send(bob, chat, "mine")
@@ -32,6 +33,7 @@ func TestMessages_ClearingNeedsRightToRevokeAll(t *testing.T) {
 }
 
 func TestMessages_FormerMemberRevokesOwnWithCopies(t *testing.T) {
+	t.Parallel()
 	ann, bob, cat := caller(1, "ann"), caller(1, "bob"), caller(1, "cat")
 	for name, end := range map[string]func(*server, uint64){
 		"left": func(s *server, team uint64) {
@@ -68,8 +70,9 @@ func TestMessages_FormerMemberRevokesOwnWithCopies(t *testing.T) {
 }
 
 func TestMessages_ClientsLearnAllowedActions(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
-	s.with(map[string]any{"edit_window": time.Duration(0), "revoke_window_group": time.Minute, "revoke_window_direct": policy.Unlimited, "revoke_direct_by_either": true})
+	s.SetLimits(map[string]any{"edit_window": time.Duration(0), "revoke_window_group": time.Minute, "revoke_window_direct": policy.Unlimited, "revoke_direct_by_either": true})
 	got := do[*pb.MessageLimitsResponse](s, caller(1, "ann"), "Messages.Limits", &pb.MessageLimitsRequest{})
 	if got.EditMs != 0 || got.RevokeGroupMs != 60_000 || got.RevokeDirectMs != -1 || !got.RevokeDirectByEither || !got.ClearDirect || got.Now != s.Now().UnixMilli() {
 		t.Errorf("the limits are %v", got)
@@ -77,6 +80,7 @@ func TestMessages_ClientsLearnAllowedActions(t *testing.T) {
 }
 
 func TestMessages_DeletedTextIsInNoRow(t *testing.T) {
+	t.Parallel()
 	const canary = "tulips at noon"
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ways := map[string]func(s *server, ab, seq uint64){
@@ -84,10 +88,10 @@ func TestMessages_DeletedTextIsInNoRow(t *testing.T) {
 			do[*pb.RevokeResponse](s, alice, "Messages.Revoke", &pb.RevokeRequest{ConversationId: ab, Seq: seq})
 		},
 		"edited": func(s *server, ab, seq uint64) {
-			do[*pb.EditResponse](s, alice, "Messages.Edit", &pb.EditRequest{ConversationId: ab, Seq: seq, Content: textContent("roses")})
+			do[*pb.EditResponse](s, alice, "Messages.Edit", &pb.EditRequest{ConversationId: ab, Seq: seq, Content: pb.TextContent("roses")})
 		},
 		"edited and revoked": func(s *server, ab, seq uint64) {
-			do[*pb.EditResponse](s, alice, "Messages.Edit", &pb.EditRequest{ConversationId: ab, Seq: seq, Content: textContent(canary + "!")})
+			do[*pb.EditResponse](s, alice, "Messages.Edit", &pb.EditRequest{ConversationId: ab, Seq: seq, Content: pb.TextContent(canary + "!")})
 			do[*pb.RevokeResponse](s, alice, "Messages.Revoke", &pb.RevokeRequest{ConversationId: ab, Seq: seq})
 		},
 		"deleted by both": func(s *server, ab, seq uint64) {
@@ -114,6 +118,7 @@ func TestMessages_DeletedTextIsInNoRow(t *testing.T) {
 
 // TestMessages_ManyDeletionsPersist deletes more messages than are read at once.
 func TestMessages_ManyDeletionsPersist(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ab := s.OpenDirect(alice, bob)

@@ -15,6 +15,7 @@ const holeType = 1
 // A search by date must find the same message as a walk through all messages that a person may
 // see, even if a part of the log was deleted, hidden or is not visible to them.
 func TestMessages_DateFindsFirstVisibleMessage(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	team := s.CreateGroup(alice)

@@ -11,6 +11,7 @@ import (
 )
 
 func TestMessages_MaximumForwardFitsLargeGroup(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	team, who := s.createGroupOfSize(400)
 	other := do[*pb.CreateGroupResponse](s, who[0], "Groups.Create", &pb.CreateGroupRequest{Name: "other"}).ConversationId
@@ -31,6 +32,7 @@ func TestMessages_MaximumForwardFitsLargeGroup(t *testing.T) {
 }
 
 func TestMessages_RepeatedForwardingIsLimited(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	team, who := s.createGroupOfSize(2)
 	seq := s.Send(who[0], team, "again")
@@ -66,8 +68,9 @@ func TestMessages_RepeatedForwardingIsLimited(t *testing.T) {
 }
 
 func TestMessages_AllCopiesAreDeletedWithOriginal(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
-	s.with(clearingPolicy)
+	s.SetLimits(clearingPolicy)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ab, hoard := s.OpenDirect(alice, bob), s.CreateGroup(bob)
 	for range 10 {
@@ -81,10 +84,11 @@ func TestMessages_AllCopiesAreDeletedWithOriginal(t *testing.T) {
 }
 
 func TestMessages_MentionsAreErasedWithinMinimumLimits(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("step_reads", 2000)
 	team, all := s.createGroupOfSize(41)
-	content := textContent("tulips")
+	content := pb.TextContent("tulips")
 	for _, m := range all[1:] {
 		content.GetText().Entities = append(content.GetText().Entities, &pb.TextEntity{Type: "mention", Length: 1, Value: m.User})
 	}
@@ -98,6 +102,7 @@ func TestMessages_MentionsAreErasedWithinMinimumLimits(t *testing.T) {
 }
 
 func TestMessages_ForwardingTooManyAlbumsGivesAdvice(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, album := s.SignUp("ann"), &pb.Album{}
 	for range 10 {
@@ -115,6 +120,7 @@ func TestMessages_ForwardingTooManyAlbumsGivesAdvice(t *testing.T) {
 }
 
 func TestMessages_ForwardsHaveQuotaAndAreRevokedInBulk(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("max_forwards_per_day", 300)
 	ann, mal := s.SignUp("ann"), s.SignUp("mal")

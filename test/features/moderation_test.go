@@ -34,6 +34,7 @@ func (s *server) removals(who entity.Caller) (all []string) {
 }
 
 func TestModeration_TribeReportGoesOnlyToOperator(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	owner, admin, stranger := g.people[0], g.people[1], g.SignUp("stranger")
 	do[*pb.SetRoleResponse](g.server, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: g.tribe, UserId: admin.User, Role: pb.Role_ADMIN})
@@ -66,6 +67,7 @@ func TestModeration_TribeReportGoesOnlyToOperator(t *testing.T) {
 }
 
 func TestModeration_PageReportsGoToOperator(t *testing.T) {
+	t.Parallel()
 	g := &albumFixture{tribeFixture: &tribeFixture{server: newServer(t)}}
 	star, fan, stranger := g.SignUp("star"), g.SignUp("fan"), g.SignUp("stranger")
 	g.tribe = do[*pb.OpenPageResponse](g.server, star, "Pages.Open", &pb.OpenPageRequest{}).ConversationId
@@ -98,6 +100,7 @@ func TestModeration_PageReportsGoToOperator(t *testing.T) {
 }
 
 func TestModeration_TribeCannotHideCaseFromOperator(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	owner, friend := d.people[0], d.people[1]
 	do[*pb.AssignRolesResponse](d.server, owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: friend.User, Give: []uint32{1}})
@@ -117,6 +120,7 @@ func TestModeration_TribeCannotHideCaseFromOperator(t *testing.T) {
 }
 
 func TestModeration_SevereAndEscalatedCasesComeFirst(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	owner, spammer, reporter := d.people[0], d.people[1], d.people[2]
 	report := func(seq uint64, reason pb.CaseReport_Reason) {
@@ -159,6 +163,7 @@ func TestModeration_SevereAndEscalatedCasesComeFirst(t *testing.T) {
 }
 
 func TestModeration_ReportedForwardIsVisibleWhileItExists(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
 	author, spreader := g.SignUp("author"), g.people[1]
 	direct, image := g.OpenDirect(author, spreader), g.uploadImage(author)
@@ -179,6 +184,7 @@ func TestModeration_ReportedForwardIsVisibleWhileItExists(t *testing.T) {
 }
 
 func TestModeration_AuthorLearnsOfRemoval(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	owner, author, guest := d.people[0], d.people[1], d.people[2]
 	post := d.Send(author, d.tribe, "mine")
@@ -199,6 +205,7 @@ func TestModeration_AuthorLearnsOfRemoval(t *testing.T) {
 }
 
 func TestModeration_ReportCarriesNoTextFromBannedOrToMinor(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	kid, eve := d.people[1], d.people[2]
 	do[*pb.AssignRolesResponse](d.server, d.people[0], "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: kid.User, Give: []uint32{1}})
@@ -224,6 +231,7 @@ func TestModeration_ReportCarriesNoTextFromBannedOrToMinor(t *testing.T) {
 }
 
 func TestModeration_ReportRevealsNoFormerMember(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("bob", "Groups.Leave", "conversation_id: %d", tribe)
@@ -241,9 +249,10 @@ func TestModeration_ReportRevealsNoFormerMember(t *testing.T) {
 }
 
 func TestModeration_BlockedStrangerCannotWriteInReports(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	ann, bob, cat, ex, eve := d.people[0], d.people[1], d.people[2], d.SignUp("ex"), d.SignUp("eve")
-	post := d.postFor(bob, textContent("hello"), pb.Readers_PUBLIC)
+	post := d.postFor(bob, pb.TextContent("hello"), pb.Readers_PUBLIC)
 	d.Block(ann, ex)
 	d.Block(ann, cat) // If the text of a member were dropped, blocks would find out who has reported.
 	for _, c := range []entity.Caller{cat, ex, eve} {
@@ -259,6 +268,7 @@ func TestModeration_BlockedStrangerCannotWriteInReports(t *testing.T) {
 }
 
 func TestModeration_AnyModeratorsBlockDropsReportText(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 23)
 	owner, author, admins := d.people[0], d.people[1], d.people[2:]
 	for _, admin := range admins {
@@ -267,7 +277,7 @@ func TestModeration_AnyModeratorsBlockDropsReportText(t *testing.T) {
 	for i, admin := range admins {
 		ex := d.SignUp(fmt.Sprint("ex", i))
 		d.Block(admin, ex)
-		d.sendReport(ex, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.postFor(author, textContent("hello"), pb.Readers_PUBLIC), Text: "canary"})
+		d.sendReport(ex, &pb.SendReportRequest{ConversationId: d.tribe, Seq: d.postFor(author, pb.TextContent("hello"), pb.Readers_PUBLIC), Text: "canary"})
 		open := d.cases(admin, d.tribe)[0]
 		if open.Reports[0].Text != "" {
 			t.Errorf("%s reads %q from somebody whom they have blocked", admin.User, open.Reports[0].Text)
@@ -277,6 +287,7 @@ func TestModeration_AnyModeratorsBlockDropsReportText(t *testing.T) {
 }
 
 func TestModeration_BlockedModeratorCannotWriteInReasons(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	ex, author, guest := d.people[0], d.people[1], d.people[2]
 	first, second := d.Send(author, d.tribe, "one"), d.Send(author, d.tribe, "two")
@@ -291,6 +302,7 @@ func TestModeration_BlockedModeratorCannotWriteInReasons(t *testing.T) {
 }
 
 func TestModeration_MildReportsDoNotDisplaceSevereOne(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 4)
 	owner, friend, puppet, witness := d.people[0], d.people[1], d.people[2], d.people[3]
 	do[*pb.AssignRolesResponse](d.server, owner, "Groups.AssignRoles", &pb.AssignRolesRequest{ConversationId: d.tribe, UserId: friend.User, Give: []uint32{1}})
@@ -310,6 +322,7 @@ func TestModeration_MildReportsDoNotDisplaceSevereOne(t *testing.T) {
 }
 
 func TestModeration_StrangerCannotWriteToMinorInReasons(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	eve, _ := s.declareAge("eve", adult)
 	kim, _ := s.declareAge("kim", "2011-06-15")
@@ -331,8 +344,9 @@ func TestModeration_StrangerCannotWriteToMinorInReasons(t *testing.T) {
 
 // Otherwise a block would be a test of who has reported or pleaded.
 func TestModeration_VisitorsReportDoesNotSilenceMembers(t *testing.T) {
+	t.Parallel()
 	g := newAlbumFixture(t, 3)
-	owner, post := g.people[0], g.postFor(g.people[1], textContent("rude"), pb.Readers_PUBLIC)
+	owner, post := g.people[0], g.postFor(g.people[1], pb.TextContent("rude"), pb.Readers_PUBLIC)
 	for i := range 10 { // As many as a case keeps.
 		g.sendReport(g.SignUp(fmt.Sprint("visitor", i)), &pb.SendReportRequest{ConversationId: g.tribe, Seq: post})
 	}
@@ -343,6 +357,7 @@ func TestModeration_VisitorsReportDoesNotSilenceMembers(t *testing.T) {
 }
 
 func TestModeration_NoticesDoNotDependOnBlocks(t *testing.T) {
+	t.Parallel()
 	noticed := func(blocks bool) (why []pb.PostNotice_Why) {
 		g := newAlbumFixture(t, 2)
 		owner, visitor := g.people[0], g.SignUp("visitor")

@@ -12,6 +12,7 @@ import (
 )
 
 func TestNearby_WorksAtGridIrregularities(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for place, two := range map[string][2]geo.Point{
 		"north pole": {{Lat: 90}, {Lat: 89.9, Lng: 170}},
@@ -36,6 +37,7 @@ func TestNearby_WorksAtGridIrregularities(t *testing.T) {
 
 // Such a phone neither puts off its tick nor brings it forward, and leaves no rows behind.
 func TestNearby_FrequentMovesShowOnlyAtTicks(t *testing.T) {
+	t.Parallel()
 	s, me, here := newServer(t), caller(1, ann), geo.At(louvre, geo.Finest)
 	rows := func() (n int) {
 		_ = s.Rows().Scan(nil, nil, false, func(_, _ []byte) bool { n++; return true }) // A model does not fail.

@@ -26,6 +26,7 @@ func (s *server) findAllNearby(user string) (all []*pb.NearbyPerson) {
 }
 
 func TestNearby_InterestsChangeOnlyOrder(t *testing.T) {
+	t.Parallel()
 	s, tags, has := newServer(t), []string{"chess", "go", "tea"}, map[string]int{}
 	s.showNearby(ann, cellAt(louvre), 0)
 	for i := range 230 {
@@ -62,6 +63,7 @@ func TestNearby_InterestsChangeOnlyOrder(t *testing.T) {
 }
 
 func TestNearby_InterestNeedsGuessAndVisibility(t *testing.T) {
+	t.Parallel()
 	me := caller(1, ann)
 	for name, c := range map[string]struct {
 		guess   string
@@ -95,6 +97,7 @@ func TestNearby_InterestNeedsGuessAndVisibility(t *testing.T) {
 }
 
 func TestNearby_DeletedInterestIsInNoRow(t *testing.T) {
+	t.Parallel()
 	const canary = "tulips at noon"
 	me := caller(1, ann)
 	for name, ends := range map[string]func(*server){
@@ -116,6 +119,7 @@ func TestNearby_DeletedInterestIsInNoRow(t *testing.T) {
 
 // A reply that is kept for retries could have the tags, and they could be guessed from the hash of the request.
 func TestNearby_NoRowDependsOnDeletedInterests(t *testing.T) {
+	t.Parallel()
 	rowsAfter := func(tag string) (rows []string) {
 		s := newServer(t)
 		s.setInterests(ann, tag)
@@ -133,6 +137,7 @@ func TestNearby_NoRowDependsOnDeletedInterests(t *testing.T) {
 
 // Otherwise a client that saves the same tags again would use up the day's guesses.
 func TestNearby_TagNormalisationIsIdempotent(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	once := s.setInterests(ann, "# #a", "İstanbul", "ΟΔΟΣ", "™", "a\u00a0\u3000b", "J\u030c", "¨x", "#\u0301", "＃爬山")
 	if twice := s.setInterests(ann, once...); !slices.Equal(twice, once) {

@@ -79,6 +79,7 @@ func spyOn(t *testing.T, id mutant.ID, around geo.Point, minutes int, target fun
 }
 
 func TestNearby_AttackFindsNoPositionWithinArea(t *testing.T) {
+	t.Parallel()
 	south := geo.Point{Lat: 69.633, Lng: 18.91} // Far north, in an area that has lost some of its parts to a town.
 	area := geo.World().PublicArea(geo.At(south, geo.Finest))
 	var inside []geo.Point
@@ -109,6 +110,7 @@ func TestNearby_AttackFindsNoPositionWithinArea(t *testing.T) {
 }
 
 func TestNearby_AttackFindsNoMinuteOfCrossing(t *testing.T) {
+	t.Parallel()
 	const minutes, ticks = 31, 3 // So many of them end the minutes that are tried, or lie between.
 	beyond, step := geo.Point{Lat: 48.861, Lng: 2.352}, 6
 	if *longAttack {
@@ -134,6 +136,7 @@ func TestNearby_AttackFindsNoMinuteOfCrossing(t *testing.T) {
 
 // A timer can be late. If the next move then took the place of the one that is due, others would see that minute.
 func TestNearby_DueMoveSurvivesNextMove(t *testing.T) {
+	t.Parallel()
 	s, me := newServer(t), caller(1, ann)
 	s.showNearby(ann, cellAt(louvre), 0)
 	first := do[*pb.MoveNearbyResponse](s, me, "Nearby.Move", &pb.MoveNearbyRequest{Cell: cellAt(geo.Point{Lat: 48.861, Lng: 2.352})})
@@ -145,6 +148,7 @@ func TestNearby_DueMoveSurvivesNextMove(t *testing.T) {
 }
 
 func TestNearby_FindMatchesFullScan(t *testing.T) {
+	t.Parallel()
 	const people = 20
 	r, s, compared := rand.New(rand.NewPCG(1, 9)), newServer(t), 0
 	anybody := func() string { return fmt.Sprint("u", r.IntN(people)) }
@@ -193,6 +197,7 @@ func TestNearby_FindMatchesFullScan(t *testing.T) {
 }
 
 func TestNearby_PagesListVisibleUsersOnce(t *testing.T) {
+	t.Parallel()
 	s, next := newServer(t), cellAt(geo.Point{Lat: 48.861, Lng: 2.352})
 	s.showNearby(ann, cellAt(louvre), 0)
 	s.showNearby("bob", cellAt(louvre), 0)
@@ -233,6 +238,7 @@ func TestNearby_PagesListVisibleUsersOnce(t *testing.T) {
 
 // What is in no row leaves the files with the next purge: see TestNoFileSaysWhereSomebodyWasWhoHasHidden.
 func TestNearby_NoRowKeepsPastLocation(t *testing.T) {
+	t.Parallel()
 	cells := []geo.Area{geo.At(louvre, geo.Finest), geo.At(geo.Point{Lat: 41.378, Lng: 2.192}, geo.Finest)}
 	for name, ends := range map[string]func(*server){
 		"hidden":       func(s *server) { s.Try(caller(1, ann), "Nearby.Hide", &pb.HideNearbyRequest{}) },

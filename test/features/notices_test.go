@@ -53,6 +53,7 @@ func (p *pushFixture) wantNotices(when, who, want string) {
 }
 
 func TestNotices_MentionPushesDespiteUnreadComment(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	_, _, thread := p.createMutedThread()
 	p.say("ann", thread, "nice")
@@ -66,6 +67,7 @@ func TestNotices_MentionPushesDespiteUnreadComment(t *testing.T) {
 }
 
 func TestNotices_DeletedWithLastCause(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, _, thread := p.createMutedThread()
 	first, second := p.say("ann", thread, "@bob one"), p.say("ann", thread, "@bob two")
@@ -85,6 +87,7 @@ func TestNotices_DeletedWithLastCause(t *testing.T) {
 }
 
 func TestNotices_MentionIsWithdrawnWhenAccessEnds(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	post := p.say("ann", tribe, "@bob look")
@@ -97,6 +100,7 @@ func TestNotices_MentionIsWithdrawnWhenAccessEnds(t *testing.T) {
 }
 
 func TestNotices_CommentNoticesAreDeletedWithPost(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, post, thread := p.createMutedThread()
 	p.say("ann", thread, "@bob one")
@@ -107,6 +111,7 @@ func TestNotices_CommentNoticesAreDeletedWithPost(t *testing.T) {
 }
 
 func TestNotices_MemberCannotSpamPushes(t *testing.T) {
+	t.Parallel()
 	for name, pester := range map[string]func(p *pushFixture, tribe, first uint64, i int){
 		"posts with a mention": func(p *pushFixture, tribe, _ uint64, _ int) { p.say("ann", tribe, "@bob!") },
 		"the same, deleted again": func(p *pushFixture, tribe, _ uint64, _ int) {
@@ -136,6 +141,7 @@ func TestNotices_MemberCannotSpamPushes(t *testing.T) {
 }
 
 func TestNotices_ReschedulingIsThrottled(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, seq := p.createMutedMeetup()
 	p.reschedule(tribe, seq, 10)
@@ -160,6 +166,7 @@ func TestNotices_ReschedulingIsThrottled(t *testing.T) {
 }
 
 func TestNotices_MembersLearnOfDissolution(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, seq := p.createMutedMeetup()
 	isOff := func() bool {
@@ -183,6 +190,7 @@ func TestNotices_MembersLearnOfDissolution(t *testing.T) {
 }
 
 func TestNotices_ModeratorsLearnOfPendingWork(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 	for _, who := range []string{"ann", "cat"} {
@@ -200,6 +208,7 @@ func TestNotices_ModeratorsLearnOfPendingWork(t *testing.T) {
 }
 
 func TestNotices_PushHasNoTextThatCannotBeRetracted(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t, "large_above", 3, "small_below", 2)
 	p.say("ann", p.group, "secret")
 	p.want("while it is small", "Garden|Ann Lee: secret")
@@ -213,6 +222,7 @@ func TestNotices_PushHasNoTextThatCannotBeRetracted(t *testing.T) {
 }
 
 func TestNotices_GroupReplyBypassesMute(t *testing.T) {
+	t.Parallel()
 	for _, largeAbove := range []int{100, 2} {
 		p := newPushFixture(t, "large_above", largeAbove, "small_below", 2)
 		p.mute(p.group)
@@ -225,6 +235,7 @@ func TestNotices_GroupReplyBypassesMute(t *testing.T) {
 }
 
 func TestNotices_AssistantDoesNotBypassBlock(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	rules := p.rules
 	rules.Assistants = []*pb.AssistantItem{sim.Assistant("ask")}
@@ -245,6 +256,7 @@ func TestNotices_AssistantDoesNotBypassBlock(t *testing.T) {
 }
 
 func TestNotices_BlockWithdrawsOnlyBlockedUsersNotices(t *testing.T) {
+	t.Parallel()
 	for blocked, want := range map[string][]string{"ann": {mentioned}, "cat": nil} {
 		p := newPushFixture(t)
 		tribe, _, thread := p.createMutedThread()
@@ -266,6 +278,7 @@ func TestNotices_BlockWithdrawsOnlyBlockedUsersNotices(t *testing.T) {
 }
 
 func TestNotices_FloodKeepsOthersMention(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, _, thread := p.createMutedThread()
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
@@ -279,6 +292,7 @@ func TestNotices_FloodKeepsOthersMention(t *testing.T) {
 }
 
 func TestNotices_BlockDropsThrottledRescheduling(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, seq := p.createMutedMeetup()
 	p.run("ann", "Groups.SetRole", `conversation_id: %d user_id: "bob" role: ADMIN`, tribe) // So he still reads its post.
@@ -291,6 +305,7 @@ func TestNotices_BlockDropsThrottledRescheduling(t *testing.T) {
 }
 
 func TestNotices_BlockDropsInvitationDespiteAnother(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
 	for _, who := range []string{"ann", "eve"} {
@@ -307,6 +322,7 @@ func TestNotices_BlockDropsInvitationDespiteAnother(t *testing.T) {
 }
 
 func TestNotices_SilentCommentsKeepMentionPush(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.mute(tribe)
@@ -318,6 +334,7 @@ func TestNotices_SilentCommentsKeepMentionPush(t *testing.T) {
 }
 
 func TestNotices_CommentAfterUnreadMentionPushesAsComment(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	thread := p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, p.say("bob", tribe, "mine")).(*pb.OpenThreadResponse).ConversationId
@@ -329,6 +346,7 @@ func TestNotices_CommentAfterUnreadMentionPushesAsComment(t *testing.T) {
 }
 
 func TestNotices_ModerationQueuePushesOncePerNight(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 	for hour := range 13 {
@@ -342,6 +360,7 @@ func TestNotices_ModerationQueuePushesOncePerNight(t *testing.T) {
 }
 
 func TestNotices_JoinNoticeIsDeletedWithLastRequest(t *testing.T) {
+	t.Parallel()
 	for name, end := range map[string]func(p *pushFixture, tribe uint64, who string){
 		"approved": func(p *pushFixture, tribe uint64, who string) {
 			p.run("bob", "Groups.Decide", "conversation_id: %d user_id: %q approve: true", tribe, who)
@@ -366,6 +385,7 @@ func TestNotices_JoinNoticeIsDeletedWithLastRequest(t *testing.T) {
 
 // Its ring counts until they look, so there has to be something to look at.
 func TestNotices_WithdrawnRequestKeepsNotice(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 	p.run("eve", "Groups.AskToJoin", "conversation_id: %d", tribe)
@@ -374,6 +394,7 @@ func TestNotices_WithdrawnRequestKeepsNotice(t *testing.T) {
 }
 
 func TestNotices_NextRequestNotifiesAfterOthersDecision(t *testing.T) {
+	t.Parallel()
 	for _, looks := range []bool{true, false} {
 		p := newPushFixture(t)
 		tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
@@ -397,6 +418,7 @@ func TestNotices_NextRequestNotifiesAfterOthersDecision(t *testing.T) {
 }
 
 func TestNotices_NextRequestNotifiesAfterOwnDecision(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: LISTED`).(*pb.CreateTribeResponse).ConversationId
 	for _, who := range []string{"ann", "cat"} {
@@ -408,6 +430,7 @@ func TestNotices_NextRequestNotifiesAfterOwnDecision(t *testing.T) {
 }
 
 func TestNotices_ReportNoticeIsDeletedWithLastVisibleCase(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
@@ -424,6 +447,7 @@ func TestNotices_ReportNoticeIsDeletedWithLastVisibleCase(t *testing.T) {
 }
 
 func TestNotices_CommentNoticesAreDeletedWhenAccessEnds(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
@@ -437,6 +461,7 @@ func TestNotices_CommentNoticesAreDeletedWhenAccessEnds(t *testing.T) {
 }
 
 func TestNotices_MembersLearnOfDissolutionByOperator(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t, "max_invites", 2)
 	tribe := p.createJoinedTribe()
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
@@ -450,6 +475,7 @@ func TestNotices_MembersLearnOfDissolutionByOperator(t *testing.T) {
 }
 
 func TestNotices_NoReminderAfterDissolution(t *testing.T) {
+	t.Parallel()
 	for starts, want := range map[string]string{"2026-01-07T20": "[TOMORROW DISSOLVED]", "2026-01-08T10": "[DISSOLVED]"} {
 		p := newPushFixture(t)
 		tribe := p.createJoinedTribe()
@@ -463,6 +489,7 @@ func TestNotices_NoReminderAfterDissolution(t *testing.T) {
 }
 
 func TestNotices_ReplyAfterUnreadMentionIsThrottled(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	thread := p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, p.say("bob", tribe, "mine")).(*pb.OpenThreadResponse).ConversationId

@@ -11,6 +11,7 @@ import (
 )
 
 func TestPages_FormerFollowerReadsAsStranger(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	page := do[*pb.OpenPageResponse](s, ann, "Pages.Open", &pb.OpenPageRequest{}).ConversationId
@@ -31,6 +32,7 @@ func TestPages_FormerFollowerReadsAsStranger(t *testing.T) {
 }
 
 func TestPages_HiddenFollowsAreInNoList(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob, star := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("star")
 	for _, c := range []entity.Caller{ann, star} {

@@ -47,6 +47,7 @@ var cardFields = map[string]struct{ value, adult, minor string }{
 }
 
 func TestPeople_CardFieldVisibility(t *testing.T) {
+	t.Parallel()
 	for _, minor := range []bool{false, true} {
 		s := newObserverFixture(t)
 		s.act("Profiles.Change", `last_name: "Lee" gender: "woman" phone_number: "+15550000009"`)
@@ -91,6 +92,7 @@ func walkFields(prefix string, m protoreflect.Message, yield func(field, value s
 }
 
 func TestPeople_BioInheritsAvatarRule(t *testing.T) {
+	t.Parallel()
 	s := newObserverFixture(t)
 	for _, step := range []struct{ method, text, want string }{
 		{"Privacy.Except", `act: SEE_PROFILE user_ids: "friend" rule: REFUSED`, ""},
@@ -105,6 +107,7 @@ func TestPeople_BioInheritsAvatarRule(t *testing.T) {
 }
 
 func TestPeople_ProfileHasOnlyOwnersNumber(t *testing.T) {
+	t.Parallel()
 	s, me, other := newObserverFixture(t), caller(1, ann), "+15550000008"
 	if _, refused := s.Try(me, "Profiles.Change", &pb.ChangeProfileRequest{PhoneNumber: &other}); refused == nil {
 		t.Error("ann shows somebody else's number")
@@ -117,6 +120,7 @@ func TestPeople_ProfileHasOnlyOwnersNumber(t *testing.T) {
 }
 
 func TestPeople_BioOfBlockedUserIsHidden(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, ex, bio := s.SignUp("ann"), s.SignUp("ex"), "Ann, answer me"
 	s.Send(ex, s.OpenDirect(ann, ex), "hi")

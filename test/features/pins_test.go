@@ -8,6 +8,7 @@ import (
 )
 
 func TestPins_LargestMessagesCanBeListed(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	team, who := s.createGroupOfSize(1)
 	for range 20 {

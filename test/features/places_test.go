@@ -38,6 +38,7 @@ func (s *server) groupForMap(c entity.Caller) uint64 {
 }
 
 func TestPlaces_EndLeavesNoRowAndNotifiesMembers(t *testing.T) {
+	t.Parallel()
 	me, owner := caller(1, ann), caller(1, "owner")
 	for name, ends := range map[string]func(s *server, id uint64){
 		"removed":      func(s *server, id uint64) { s.Try(owner, "Places.Remove", &pb.RemovePlaceRequest{ConversationId: id}) },
@@ -68,7 +69,7 @@ func TestPlaces_EndLeavesNoRowAndNotifiesMembers(t *testing.T) {
 			t.Run(kind+", "+name, func(t *testing.T) {
 				s := newServer(t)
 				id := open(s, owner)
-				s.joins(ann, id)
+				s.joinAs(ann, id)
 				do[*pb.SetRoleResponse](s, owner, "Groups.SetRole", &pb.SetRoleRequest{ConversationId: id, UserId: ann, Role: pb.Role_ADMIN})
 				s.putPlace(ann, id, louvre, s.Now().Add(time.Hour).UnixMilli())
 				rows := func() (tables []string) {
@@ -98,6 +99,7 @@ func TestPlaces_EndLeavesNoRowAndNotifiesMembers(t *testing.T) {
 }
 
 func TestPlaces_ExportedOnlyToCreator(t *testing.T) {
+	t.Parallel()
 	s := newObserverFixture(t)
 	do[*pb.DeclareAgeResponse](s.server, caller(1, ann), "Ages.Declare", &pb.DeclareAgeRequest{BirthDate: "1980-06-01"})
 	hidden := true
@@ -111,6 +113,7 @@ func TestPlaces_ExportedOnlyToCreator(t *testing.T) {
 }
 
 func TestPlaces_EmptyGroupsRankLast(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	for i := range 60 {
 		spammer := fmt.Sprint("spammer", i/5)
@@ -121,14 +124,14 @@ func TestPlaces_EmptyGroupsRankLast(t *testing.T) {
 	for i := range 8 {
 		guests = append(guests, fmt.Sprint("guest", i))
 		s.OpenDirect(caller(1, ann), caller(1, guests[i]))
-		s.joins(guests[i], left)
+		s.joinAs(guests[i], left)
 	}
 	for _, id := range []uint64{joined, invited, left} {
 		s.putPlace(ann, id, louvre, 0)
 	}
 	do[*pb.InviteResponse](s, caller(1, ann), "Groups.Invite", &pb.InviteRequest{ConversationId: invited, UserIds: guests[:4]})
 	for i, guest := range guests {
-		if s.joins(guest, joined); i > 0 {
+		if s.joinAs(guest, joined); i > 0 {
 			do[*pb.LeaveResponse](s, caller(1, guest), "Groups.Leave", &pb.LeaveRequest{ConversationId: left})
 		}
 	}
@@ -144,6 +147,7 @@ func TestPlaces_EmptyGroupsRankLast(t *testing.T) {
 }
 
 func TestPlaces_FoundAtPolesAndDateLine(t *testing.T) {
+	t.Parallel()
 	for at, from := range map[geo.Point]geo.Point{
 		{Lat: 90, Lng: 10}: {Lat: 90, Lng: -170}, {Lat: -90}: {Lat: -90, Lng: 99}, {Lat: -16.8, Lng: 180}: {Lat: -16.8, Lng: -180},
 		{Lat: 51.4779, Lng: -1e-9}: {Lat: 51.4779}, {Lat: 64.7, Lng: 10.5362}: {Lat: 64.7, Lng: 10.5362}, // The last is in a pentagon.
@@ -157,6 +161,7 @@ func TestPlaces_FoundAtPolesAndDateLine(t *testing.T) {
 }
 
 func TestPlaces_MinorGetsPointOnlyAsMember(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, mia := s.SignUp("ann"), s.SignUp("mia")
 	s.correctToMinor(mia)
@@ -166,7 +171,7 @@ func TestPlaces_MinorGetsPointOnlyAsMember(t *testing.T) {
 	if got := do[*pb.GetPlaceResponse](s, mia, "Places.Get", get); got.Place != nil {
 		t.Errorf("a minor who has found the channel gets %v", got)
 	}
-	if s.joins("mia", channel); do[*pb.GetPlaceResponse](s, mia, "Places.Get", get).Place == nil {
+	if s.joinAs("mia", channel); do[*pb.GetPlaceResponse](s, mia, "Places.Get", get).Place == nil {
 		t.Error("a member does not get it")
 	}
 }

@@ -7,8 +7,9 @@ import (
 )
 
 func TestPolls_ManyPollsDoNotPreventClearing(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
-	s.with(clearingPolicy)
+	s.SetLimits(clearingPolicy)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ab := s.OpenDirect(alice, bob)
 	for range 2000 {
@@ -18,6 +19,7 @@ func TestPolls_ManyPollsDoNotPreventClearing(t *testing.T) {
 }
 
 func TestPolls_BlockHidesVoteInTribe(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
@@ -32,6 +34,7 @@ func TestPolls_BlockHidesVoteInTribe(t *testing.T) {
 }
 
 func TestPolls_VoterPagesFitMinimumLimits(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 110)
 	poll := do[*pb.CreatePollResponse](d.server, d.people[0], "Polls.Create", &pb.CreatePollRequest{ConversationId: d.tribe, Question: "Who?", Options: []string{"I"}}).Seq
 	for _, p := range d.people {
@@ -50,6 +53,7 @@ func TestPolls_VoterPagesFitMinimumLimits(t *testing.T) {
 }
 
 func TestPolls_VisitorSeesOnlyPublicPolls(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	ask := func(readers string) uint64 {

@@ -12,7 +12,7 @@ import (
 
 // postHashtag posts a text that is one hashtag.
 func (d *tribeFixture) postHashtag(who entity.Caller, hashtag string, readers pb.Readers_Kind) uint64 {
-	content := textContent(hashtag)
+	content := pb.TextContent(hashtag)
 	content.GetText().Entities = []*pb.TextEntity{{Type: "hashtag", Length: uint32(conversation.UTF16Units(hashtag))}}
 	return do[*pb.SendResponse](d.server, who, "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: content, Readers: &pb.Readers{Kind: readers}}).Seq
 }
@@ -31,6 +31,7 @@ func (d *tribeFixture) hashtagPages(who entity.Caller, hashtag string) (pages []
 
 // Eve fills the list of a hashtag with posts of a second account, which she may not read either.
 func TestPosts_CursorRevealsNoHiddenHashtag(t *testing.T) {
+	t.Parallel()
 	pages := func(secret string) string {
 		d := newTribeFixture(t, 3)
 		ann, eve, second := d.people[0], d.people[1], d.people[2]
@@ -46,6 +47,7 @@ func TestPosts_CursorRevealsNoHiddenHashtag(t *testing.T) {
 }
 
 func TestPosts_HashtagAlbumAndFileListsSpanLongLog(t *testing.T) {
+	t.Parallel()
 	d := newAlbumFixture(t, 2)
 	d.SetLimit("step_reads", 2000)
 	d.postFor(d.people[0], d.uploadImage(d.people[0]), pb.Readers_MEMBERS)
@@ -69,6 +71,7 @@ func TestPosts_HashtagAlbumAndFileListsSpanLongLog(t *testing.T) {
 
 // Each of a hundred marks may cover the whole text, and one letter can become eighteen when it is normalised.
 func TestPosts_LongHashtagIsTruncated(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 1)
 	long := "#" + strings.Repeat("\ufdfa", 100)
 	seq := d.postHashtag(d.people[0], long+"a", pb.Readers_MEMBERS)

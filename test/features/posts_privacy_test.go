@@ -27,13 +27,14 @@ func (d *tribeFixture) ban(whom entity.Caller) {
 
 // textWithEntity returns a text that is one entity.
 func textWithEntity(text, kind, value string) *pb.Content {
-	content := textContent(text)
+	content := pb.TextContent(text)
 	content.GetText().Entities = []*pb.TextEntity{{Type: kind, Length: uint32(len(text)), Value: value}}
 	return content
 }
 
 // Such a post and its comments would be a direct conversation that no moderator sees.
 func TestPosts_StrangerCannotChooseMinorAsReader(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 4)
 	kid, eve, bob := d.people[1], d.people[2], d.people[3]
 	d.correctToMinor(bob)
@@ -43,20 +44,21 @@ func TestPosts_StrangerCannotChooseMinorAsReader(t *testing.T) {
 	if notices := do[*pb.ActivityResponse](d.server, kid, "Notices.List", &pb.ActivityRequest{}).Notices; len(notices) > 0 || d.canRead(kid, post) {
 		t.Errorf("the minor reads the post of a stranger, or has the notices %v", notices)
 	}
-	if !d.canRead(d.people[0], post) || !d.canRead(kid, d.postFor(bob, textContent("hello"), pb.Readers_CHOSEN, kid.User)) {
+	if !d.canRead(d.people[0], post) || !d.canRead(kid, d.postFor(bob, pb.TextContent("hello"), pb.Readers_CHOSEN, kid.User)) {
 		t.Error("an adult does not read it either, or the minor not that of a friend")
 	}
 }
 
 func TestPosts_ErasureOfMinorWidensNoAudience(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	kid, stranger := d.people[1], d.SignUp("stranger")
 	d.correctToMinor(kid)
 	d.SetLimit("account_delete_messages", false)
-	post := d.postFor(kid, textContent("my school"), pb.Readers_PUBLIC)
+	post := d.postFor(kid, pb.TextContent("my school"), pb.Readers_PUBLIC)
 	d.Send(kid, d.thread, "my street")
 	d.Send(d.people[2], d.thread, "well")
-	do[*pb.SendResponse](d.server, entity.KeyCaller(1, "shop", ""), "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: textContent("from the app")})
+	do[*pb.SendResponse](d.server, entity.KeyCaller(1, "shop", ""), "Messages.Send", &pb.SendRequest{ConversationId: d.thread, Content: pb.TextContent("from the app")})
 	d.DeleteAccount(kid)
 	d.WaitAndSettle(time.Second)
 	if page := d.comments(stranger, 0, ""); len(page.Comments) != 2 || d.canRead(stranger, post) {
@@ -68,6 +70,7 @@ func TestPosts_ErasureOfMinorWidensNoAudience(t *testing.T) {
 }
 
 func TestPosts_CursorRevealsNoHiddenPost(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	bob, eve := d.people[1], d.people[2]
 	d.postFor(bob, textWithEntity("#pregnant", "hashtag", ""), pb.Readers_ONLY_ME)
@@ -83,9 +86,10 @@ func TestPosts_CursorRevealsNoHiddenPost(t *testing.T) {
 }
 
 func TestPosts_BannedAuthorLearnsNoMembers(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	eve := d.people[2]
-	post := d.postFor(eve, textContent("hello"), pb.Readers_MEMBERS)
+	post := d.postFor(eve, pb.TextContent("hello"), pb.Readers_MEMBERS)
 	d.ban(eve)
 	choose := func(id string) string {
 		_, refused := d.Try(eve, "Posts.Change", &pb.ChangePostRequest{ConversationId: d.tribe, Seq: post, Readers: &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: []string{id}}})
@@ -98,6 +102,7 @@ func TestPosts_BannedAuthorLearnsNoMembers(t *testing.T) {
 }
 
 func TestPosts_PublicPageNeedsInformedAuthor(t *testing.T) {
+	t.Parallel()
 	d, nobody := newTribeFixture(t, 2), entity.Caller{Tenant: 1, Number: 77}
 	told := d.post
 	onWeb := func() (seqs []uint64) {
@@ -107,7 +112,7 @@ func TestPosts_PublicPageNeedsInformedAuthor(t *testing.T) {
 		return seqs
 	}
 	d.SetLimit("public_pages", false)
-	d.publish(textContent("only for this server"))
+	d.publish(pb.TextContent("only for this server"))
 	widest := do[*pb.PostAudienceResponse](d.server, d.people[0], "Posts.Audience", &pb.PostAudienceRequest{ConversationId: d.tribe}).Audiences[0]
 	if seqs := onWeb(); len(seqs) > 0 || widest.OnWeb {
 		t.Errorf("without public pages the web has %v, and the audience is %v", seqs, widest)
@@ -120,6 +125,7 @@ func TestPosts_PublicPageNeedsInformedAuthor(t *testing.T) {
 }
 
 func TestPosts_RestrictedVotesAndAnswersStayRestricted(t *testing.T) {
+	t.Parallel()
 	chosen := func(ids ...string) *pb.Readers { return &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: ids} }
 	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{Readers: chosen("person1")})
 	author, guest := o.people[0], o.people[1]
@@ -135,13 +141,14 @@ func TestPosts_RestrictedVotesAndAnswersStayRestricted(t *testing.T) {
 }
 
 func TestPosts_HiddenPostsDoNotEmptyVisitorsPage(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 2)
 	for i := range 251 {
 		kind := pb.Readers_ONLY_ME
 		if i == 0 {
 			kind = pb.Readers_PUBLIC
 		}
-		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: textContent("hi"), Readers: &pb.Readers{Kind: kind}})
+		do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: pb.TextContent("hi"), Readers: &pb.Readers{Kind: kind}})
 	}
 	if page := do[*pb.ListPostsResponse](d.server, d.SignUp("visitor"), "Posts.List", &pb.ListPostsRequest{ConversationId: d.tribe}); len(page.Posts) == 0 {
 		t.Errorf("the first page is %v", page)
@@ -149,6 +156,7 @@ func TestPosts_HiddenPostsDoNotEmptyVisitorsPage(t *testing.T) {
 }
 
 func TestPosts_AuthorDoesNotLearnOfOpening(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	seq := p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "for you"}} readers {kind: CHOSEN user_ids: "bob"}`, tribe).(*pb.SendResponse).Seq
@@ -159,13 +167,14 @@ func TestPosts_AuthorDoesNotLearnOfOpening(t *testing.T) {
 }
 
 func TestPosts_RestrictedPostDoesNotReorderDialogs(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 2)
 	ann, bob := d.people[0], d.people[1]
 	d.WaitAndSettle(time.Minute)
-	d.publish(textContent("for all"))
+	d.publish(pb.TextContent("for all"))
 	before := d.dialogs(bob)[0].At
 	d.WaitAndSettle(time.Minute)
-	d.postFor(ann, textContent("a note"), pb.Readers_ONLY_ME)
+	d.postFor(ann, pb.TextContent("a note"), pb.Readers_ONLY_ME)
 	if his, hers := d.dialogs(bob)[0].At, d.dialogs(ann)[0].At; his != before || hers <= before {
 		t.Errorf("the tribe is at %d for him and at %d for her, want %d and later", his, hers, before)
 	}
@@ -173,6 +182,7 @@ func TestPosts_RestrictedPostDoesNotReorderDialogs(t *testing.T) {
 
 // Eve fills the lists with albums and pictures of a second account, which she may not read either.
 func TestPosts_CursorRevealsNoHiddenPostType(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	eve, second := d.people[1], d.people[2]
 	image := d.uploadImage(second)
@@ -192,13 +202,14 @@ func TestPosts_CursorRevealsNoHiddenPostType(t *testing.T) {
 
 // With one follower, it would be a private chat.
 func TestPosts_MinorReadsFollowerPostsOnlyFromFriends(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	eve, _ := s.declareAge("eve", adult)
 	kim, _ := s.declareAge("kim", "2011-06-15")
 	d := &tribeFixture{server: s, people: []entity.Caller{eve, kim}}
 	d.createTribeWithPost("Paddlers")
 	do[*pb.SetPrivacyResponse](s, eve, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
-	post := d.postFor(eve, textContent("just between us"), pb.Readers_FOLLOWERS)
+	post := d.postFor(eve, pb.TextContent("just between us"), pb.Readers_FOLLOWERS)
 	if !s.follow(kim, "eve") || d.canRead(kim, post) {
 		t.Error("a minor cannot follow, or reads it")
 	}

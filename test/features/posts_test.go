@@ -35,7 +35,7 @@ func (d *tribeFixture) createTribeWithPost(name string) {
 	for _, p := range d.people[1:] {
 		d.Join(p, d.tribe)
 	}
-	d.publish(textContent("the caves are open"))
+	d.publish(pb.TextContent("the caves are open"))
 }
 
 func (d *tribeFixture) publish(content *pb.Content) {
@@ -44,9 +44,10 @@ func (d *tribeFixture) publish(content *pb.Content) {
 }
 
 func TestPosts_LargestPageFitsFrame(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 2)
 	marks := slices.Repeat([]*pb.TextEntity{{Type: "link", Length: 1, Value: strings.Repeat("x", 180)}}, 100)
-	comment := textContent(strings.Repeat(`"`, 1000))
+	comment := pb.TextContent(strings.Repeat(`"`, 1000))
 	comment.GetText().Entities = marks
 	for range 5 {
 		d.publish(&pb.Content{Type: &pb.Content_Post{Post: &pb.Post{Text: &pb.Text{Text: strings.Repeat(`"`, 5000), Entities: marks}}}})
@@ -62,6 +63,7 @@ func TestPosts_LargestPageFitsFrame(t *testing.T) {
 }
 
 func TestPosts_UserListsAreLimited(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
 	for seq := uint64(1); seq <= 500; seq++ {
@@ -77,11 +79,12 @@ func TestPosts_UserListsAreLimited(t *testing.T) {
 }
 
 func TestPosts_EditedPostCanBeReportedAgain(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	seq := d.Send(d.people[1], d.tribe, "harmless")
 	report := &pb.SendReportRequest{ConversationId: d.tribe, Seq: seq, Reason: 1}
 	do[*pb.SendReportResponse](d.server, d.people[2], "Reports.Send", report)
-	do[*pb.EditResponse](d.server, d.people[1], "Messages.Edit", &pb.EditRequest{ConversationId: d.tribe, Seq: seq, Content: textContent("abuse")})
+	do[*pb.EditResponse](d.server, d.people[1], "Messages.Edit", &pb.EditRequest{ConversationId: d.tribe, Seq: seq, Content: pb.TextContent("abuse")})
 	do[*pb.SendReportResponse](d.server, d.people[2], "Reports.Send", report)
 	do[*pb.LeaveResponse](d.server, d.people[1], "Groups.Leave", &pb.LeaveRequest{ConversationId: d.tribe})
 	do[*pb.SendReportResponse](d.server, d.people[2], "Reports.Send", &pb.SendReportRequest{ConversationId: d.tribe, UserId: d.people[1].User, Reason: 1})
@@ -92,6 +95,7 @@ func TestPosts_EditedPostCanBeReportedAgain(t *testing.T) {
 }
 
 func TestPosts_ForwardedAnswerKeepsLabels(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.enableAssistant("dev")
 	tribe, post, thread := p.createMutedThread()
@@ -110,6 +114,7 @@ func TestPosts_ForwardedAnswerKeepsLabels(t *testing.T) {
 }
 
 func TestPosts_HiddenPostsAreSkippedInPages(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	eve, bob := caller(1, "eve"), caller(1, "bob")
 	tribe := do[*pb.CreateTribeResponse](s, eve, "Tribes.Create", &pb.CreateTribeRequest{RequestId: "1", Name: "Walks", Visibility: pb.Conversation_PUBLIC}).ConversationId
@@ -139,10 +144,11 @@ func TestPosts_HiddenPostsAreSkippedInPages(t *testing.T) {
 }
 
 func TestPosts_ListSkipsLongHiddenRange(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 4)
 	posts := func(n int, readers *pb.Readers) {
 		for range n {
-			do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: textContent("noise"), Readers: readers})
+			do[*pb.SendResponse](d.server, d.people[1], "Messages.Send", &pb.SendRequest{ConversationId: d.tribe, Content: pb.TextContent("noise"), Readers: readers})
 		}
 	}
 	chosen := func(who entity.Caller) *pb.Readers {

@@ -12,6 +12,7 @@ import (
 )
 
 func TestPrivacy_BlockerCanStillRevokeAndProtect(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob := s.SignUp("alice"), s.SignUp("bob")
 	ab := s.OpenDirect(alice, bob)
@@ -27,6 +28,7 @@ func TestPrivacy_BlockerCanStillRevokeAndProtect(t *testing.T) {
 }
 
 func TestPrivacy_DeletionsSyncDespiteBlock(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob := s.SignUp("alice"), s.SignUp("bob")
 	ab := s.OpenDirect(alice, bob)
@@ -42,10 +44,11 @@ func TestPrivacy_DeletionsSyncDespiteBlock(t *testing.T) {
 }
 
 func TestPrivacy_BlockStopsMentionsAndReceiptsInGroup(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	team, all := s.createGroupOfSize(3)
 	s.Block(all[1], all[0])
-	text := textContent("@@")
+	text := pb.TextContent("@@")
 	for i, who := range all[1:] {
 		text.GetText().Entities = append(text.GetText().Entities, &pb.TextEntity{Type: "mention", Offset: uint32(i), Length: 1, Value: who.User})
 	}
@@ -62,6 +65,7 @@ func TestPrivacy_BlockStopsMentionsAndReceiptsInGroup(t *testing.T) {
 }
 
 func TestPrivacy_JoiningGroupReopensNoDeclinedChat(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, eve := s.SignUp("alice"), s.SignUp("eve")
 	team := s.CreateGroup(alice)
@@ -75,8 +79,9 @@ func TestPrivacy_JoiningGroupReopensNoDeclinedChat(t *testing.T) {
 }
 
 func TestPrivacy_BlockerKeepsHistoryWhenPeerClears(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
-	s.with(clearingPolicy)
+	s.SetLimits(clearingPolicy)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ab := s.OpenDirect(alice, bob)
 	seq := do[*pb.CreatePollResponse](s, alice, "Polls.Create", &pb.CreatePollRequest{ConversationId: ab, Question: "where?", Options: []string{"here"}}).Seq
@@ -91,6 +96,7 @@ func TestPrivacy_BlockerKeepsHistoryWhenPeerClears(t *testing.T) {
 }
 
 func TestPrivacy_BlockedMessageLeavesDialogUnchanged(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ab := s.OpenDirect(alice, bob)
@@ -112,6 +118,7 @@ func TestPrivacy_BlockedMessageLeavesDialogUnchanged(t *testing.T) {
 }
 
 func TestPrivacy_BlockerLearnsOfExpiry(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ab := s.OpenDirect(alice, bob)
@@ -126,6 +133,7 @@ func TestPrivacy_BlockerLearnsOfExpiry(t *testing.T) {
 }
 
 func TestPrivacy_BlockedUserCannotProtectMessages(t *testing.T) {
+	t.Parallel()
 	for _, before := range []bool{true, false} {
 		s := newServer(t)
 		ann, eve := s.SignUp("ann"), s.SignUp("eve")
@@ -144,6 +152,7 @@ func TestPrivacy_BlockedUserCannotProtectMessages(t *testing.T) {
 }
 
 func TestPrivacy_BlockedUserCannotHandChannelToBlocker(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, eve := s.SignUp("ann"), s.SignUp("eve")
 	channel := do[*pb.CreateChannelResponse](s, eve, "Channels.Create", &pb.CreateChannelRequest{Name: "hate", Public: true}).ConversationId
@@ -155,6 +164,7 @@ func TestPrivacy_BlockedUserCannotHandChannelToBlocker(t *testing.T) {
 }
 
 func TestPrivacy_BlockDoesNotUpdateLastSeen(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, eve, other := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("other")
 	s.Block(ann, eve)
@@ -164,6 +174,7 @@ func TestPrivacy_BlockDoesNotUpdateLastSeen(t *testing.T) {
 }
 
 func TestPrivacy_UnblockDoesNotRestoreDeletedChat(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	ab := s.OpenDirect(ann, bob)
@@ -192,8 +203,9 @@ func TestPrivacy_UnblockDoesNotRestoreDeletedChat(t *testing.T) {
 }
 
 func TestPrivacy_BlockKeepsNoCopyWhenPeerClears(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
-	s.with(clearingPolicy)
+	s.SetLimits(clearingPolicy)
 	ann, mal := s.SignUp("ann"), s.SignUp("mal")
 	chat, group := s.OpenDirect(ann, mal), s.CreateGroup(mal)
 	s.Send(mal, chat, "hello")
@@ -217,6 +229,7 @@ func TestPrivacy_BlockKeepsNoCopyWhenPeerClears(t *testing.T) {
 }
 
 func TestPrivacy_SyncHidesPeersLocalDeletion(t *testing.T) {
+	t.Parallel()
 	for _, blocks := range []bool{false, true} {
 		s := newServer(t)
 		ann, bob := caller(1, "ann"), caller(1, "bob")
@@ -239,6 +252,7 @@ func TestPrivacy_SyncHidesPeersLocalDeletion(t *testing.T) {
 }
 
 func TestPrivacy_MentionRevealsNeitherAgeNorBlock(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	eve, adult, minor, blocker := s.SignUp("eve"), s.SignUp("ann"), s.SignUp("mia"), s.SignUp("bob")
 	s.correctToMinor(minor)

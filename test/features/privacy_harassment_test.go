@@ -14,6 +14,7 @@ import (
 // What somebody can do to a person who does not want it.
 
 func TestPrivacy_OpeningChatMakesNoAcquaintance(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	group := s.CreateGroup(ann)
@@ -33,6 +34,7 @@ func TestPrivacy_OpeningChatMakesNoAcquaintance(t *testing.T) {
 }
 
 func TestPrivacy_MessagesToStrangersHaveDailyQuota(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	bob := s.SignUp("bob")
 	opens := func(id string) bool {
@@ -54,6 +56,7 @@ func TestPrivacy_MessagesToStrangersHaveDailyQuota(t *testing.T) {
 }
 
 func TestPrivacy_FollowAndMessageRequestsShareQuota(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("max_requests_per_day", 3)
 	eve, star, blocker := s.SignUp("eve"), s.SignUp("star"), s.SignUp("blocker")
@@ -75,6 +78,7 @@ func TestPrivacy_FollowAndMessageRequestsShareQuota(t *testing.T) {
 }
 
 func TestPrivacy_EmptyRequestIsNotListed(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	chat := do[*pb.OpenDirectResponse](s, ann, "Directs.Open", &pb.OpenDirectRequest{UserId: "bob"}).ConversationId
@@ -87,6 +91,7 @@ func TestPrivacy_EmptyRequestIsNotListed(t *testing.T) {
 }
 
 func TestPrivacy_AddedMemberIsAcquaintedAfterWriting(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob, helper := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("helper")
 	s.OpenDirect(ann, bob)
@@ -106,6 +111,7 @@ func TestPrivacy_AddedMemberIsAcquaintedAfterWriting(t *testing.T) {
 }
 
 func TestPrivacy_DeletingOrPinningAcceptsNoRequest(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	pol, _ := policy.Profile("chatters")
 	s.Policy(pol)
@@ -120,6 +126,7 @@ func TestPrivacy_DeletingOrPinningAcceptsNoRequest(t *testing.T) {
 }
 
 func TestPrivacy_SecondAccountCannotHandOverChannel(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, eve, second := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("second")
 	s.OpenDirect(ann, eve)
@@ -148,6 +155,7 @@ func (s *server) canForward(c entity.Caller, chat, seq uint64) bool {
 }
 
 func TestPrivacy_ProtectionNeedsAcceptedRequest(t *testing.T) {
+	t.Parallel()
 	for _, rule := range []pb.Audience{pb.Audience_ACQUAINTED, pb.Audience_EVERYBODY} {
 		s := newServer(t)
 		ann, eve := s.SignUp("ann"), s.SignUp("eve")
@@ -169,6 +177,7 @@ func TestPrivacy_ProtectionNeedsAcceptedRequest(t *testing.T) {
 }
 
 func TestPrivacy_BlockedProtectionDoesNotInheritStartTime(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, eve := s.SignUp("ann"), s.SignUp("eve")
 	chat := s.OpenDirect(ann, eve)
@@ -182,6 +191,7 @@ func TestPrivacy_BlockedProtectionDoesNotInheritStartTime(t *testing.T) {
 }
 
 func TestPrivacy_UsernameSearchCountsAsGuess(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, eve := s.SignUp("ann"), s.SignUp("eve")
 	do[*pb.ClaimNameResponse](s, ann, "Profiles.ClaimName", &pb.ClaimNameRequest{Username: "tulip_fan"})

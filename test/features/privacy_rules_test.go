@@ -12,6 +12,7 @@ import (
 )
 
 func TestPrivacy_ExceptionCanEndAfterLimitIsLowered(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := s.SignUp("alice")
 	for i := range 5 {
@@ -22,6 +23,7 @@ func TestPrivacy_ExceptionCanEndAfterLimitIsLowered(t *testing.T) {
 }
 
 func TestPrivacy_ExplainsRestrictionsToMinor(t *testing.T) {
+	t.Parallel()
 	s := newObserverFixture(t)
 	s.act("Ages.Declare", `birth_date: "2011-06-01"`)
 	said := do[*pb.ExplainPrivacyResponse](s.server, caller(1, ann), "Privacy.Explain", &pb.ExplainPrivacyRequest{UserId: "stranger"})
@@ -31,6 +33,7 @@ func TestPrivacy_ExplainsRestrictionsToMinor(t *testing.T) {
 }
 
 func TestPrivacy_CostIsIndependentOfExceptions(t *testing.T) {
+	t.Parallel()
 	const most, atOnce = 10_000, 100
 	s := newServer(t)
 	pol, _ := policy.Profile("dev")

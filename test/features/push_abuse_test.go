@@ -23,6 +23,7 @@ func (p *pushFixture) countPushesOvernight(pester func(i int)) int {
 }
 
 func TestPush_ChannelIsSilentIfAdderIsBlocked(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.say("bob", p.direct, "hi")
 	channel := p.run("ann", "Channels.Create", `request_id: "c" name: "News"`).(*pb.CreateChannelResponse).ConversationId
@@ -37,6 +38,7 @@ func TestPush_ChannelIsSilentIfAdderIsBlocked(t *testing.T) {
 }
 
 func TestPush_AnonymousMentionRespectsMute(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	channel := p.run("ann", "Channels.Create", `request_id: "c" name: "News" public: true`).(*pb.CreateChannelResponse).ConversationId
 	p.run("bob", "Groups.Join", "conversation_id: %d", channel)
@@ -46,6 +48,7 @@ func TestPush_AnonymousMentionRespectsMute(t *testing.T) {
 }
 
 func TestPush_RemovalRequestsPushOncePerNight(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	_, _, thread := p.createMutedThread()
 	p.say("ann", thread, "@bob elsewhere")
@@ -67,6 +70,7 @@ func TestPush_RemovalRequestsPushOncePerNight(t *testing.T) {
 }
 
 func TestPush_BlockedOwnerCannotSpamByDissolving(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
@@ -78,6 +82,7 @@ func TestPush_BlockedOwnerCannotSpamByDissolving(t *testing.T) {
 }
 
 func TestPush_BlockedModeratorsCancellationsPushOnce(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.mute(tribe)
@@ -97,6 +102,7 @@ func TestPush_BlockedModeratorsCancellationsPushOnce(t *testing.T) {
 }
 
 func TestPush_MentionsAreThrottledPerSender(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.mute(tribe)
@@ -110,6 +116,7 @@ func TestPush_MentionsAreThrottledPerSender(t *testing.T) {
 }
 
 func TestPush_DeletedMentionsAreLimited(t *testing.T) {
+	t.Parallel()
 	for name, inThread := range map[string]bool{"posts": false, "comments": true} {
 		p := newPushFixture(t)
 		where, _, thread := p.createMutedThread()
@@ -130,6 +137,7 @@ func TestPush_DeletedMentionsAreLimited(t *testing.T) {
 }
 
 func TestPush_RepeatedCausesAreLimited(t *testing.T) {
+	t.Parallel()
 	for name, pester := range map[string]func(p *pushFixture, tribe, thread uint64){
 		"a mention outranks a comment again and again": func(p *pushFixture, _, thread uint64) {
 			mention := p.say("eve", thread, "@bob!")
@@ -154,6 +162,7 @@ func TestPush_RepeatedCausesAreLimited(t *testing.T) {
 }
 
 func TestPush_ReadingNoticesResetsThrottle(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	_, _, thread := p.createMutedThread()
 	if n := p.countPushesOvernight(func(int) {
@@ -165,6 +174,7 @@ func TestPush_ReadingNoticesResetsThrottle(t *testing.T) {
 }
 
 func TestPush_ChannelIsSilentIfAdderIsErased(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.Outside("Accounts.Record", &pb.RecordErasureResponse{})
 	p.say("bob", p.direct, "hi")
@@ -183,6 +193,7 @@ func TestPush_ChannelIsSilentIfAdderIsErased(t *testing.T) {
 }
 
 func TestPush_StrangersDoNotDisplaceFriends(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.mute(tribe)
@@ -203,6 +214,7 @@ func TestPush_StrangersDoNotDisplaceFriends(t *testing.T) {
 }
 
 func TestPush_OrganiserCannotTrapOrSpamGuest(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.mute(tribe)
@@ -216,6 +228,7 @@ func TestPush_OrganiserCannotTrapOrSpamGuest(t *testing.T) {
 }
 
 func TestPush_ChannelIsSilentIfOwnerIsBlocked(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	channel := p.run("ann", "Channels.Create", `request_id: "c" name: "News" public: true`).(*pb.CreateChannelResponse).ConversationId
 	p.run("bob", "Groups.Join", "conversation_id: %d", channel)
@@ -227,6 +240,7 @@ func TestPush_ChannelIsSilentIfOwnerIsBlocked(t *testing.T) {
 }
 
 func TestPush_WithdrawnInvitationsAreLimited(t *testing.T) {
+	t.Parallel()
 	const invited = "|You have an invitation"
 	p := newPushFixture(t)
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
@@ -249,6 +263,7 @@ func TestPush_WithdrawnInvitationsAreLimited(t *testing.T) {
 }
 
 func TestPush_WithdrawnInvitationsAreLimitedAcrossAccounts(t *testing.T) {
+	t.Parallel()
 	p, rings := newPushFixture(t), 0
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
 	for n := range 8 {
@@ -276,6 +291,7 @@ func TestPush_WithdrawnInvitationsAreLimitedAcrossAccounts(t *testing.T) {
 }
 
 func TestPush_ExpiredInvitationsDoNotCountAsWithdrawn(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)
 	p.SetLimit("invitation_window", 48*time.Hour)
@@ -289,6 +305,7 @@ func TestPush_ExpiredInvitationsDoNotCountAsWithdrawn(t *testing.T) {
 }
 
 func TestPush_InvitationHasNoTextAndIsHourly(t *testing.T) {
+	t.Parallel()
 	const invited = "|You have an invitation"
 	p := newPushFixture(t)
 	p.openTo(caller(1, "bob"), pb.Audience_FRIENDS)

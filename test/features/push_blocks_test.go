@@ -8,6 +8,7 @@ import (
 )
 
 func TestPush_BlockAppliesInTribe(t *testing.T) {
+	t.Parallel()
 	found := func(p *pushFixture, how string) uint64 {
 		return p.run("bob", "Tribes.Create", `request_id: "2" name: "Paddlers" %s`, how).(*pb.CreateTribeResponse).ConversationId
 	}
@@ -44,6 +45,7 @@ func TestPush_BlockAppliesInTribe(t *testing.T) {
 }
 
 func TestPush_CommentDoesNotRepeatEarlierMention(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, _, thread := p.createMutedThread()
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
@@ -56,6 +58,7 @@ func TestPush_CommentDoesNotRepeatEarlierMention(t *testing.T) {
 }
 
 func TestPush_BlockDropsNoRetraction(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, _, thread := p.createMutedThread()
 	p.say("ann", thread, "@bob one")
@@ -68,6 +71,7 @@ func TestPush_BlockDropsNoRetraction(t *testing.T) {
 }
 
 func TestPush_BlockDropsFailedMention(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	_, _, thread := p.createMutedThread()
 	p.outcome = pb.SettlePushRequest_FAILED
@@ -80,6 +84,7 @@ func TestPush_BlockDropsFailedMention(t *testing.T) {
 }
 
 func TestPush_BlockDropsThrottledNotification(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, _, thread := p.createMutedThread()
 	p.say("ann", thread, "@bob one")
@@ -96,6 +101,7 @@ func TestPush_BlockDropsThrottledNotification(t *testing.T) {
 }
 
 func TestPush_BlockedMentionStaysRetractedAfterRevoke(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	_, _, thread := p.createMutedThread()
 	p.say("ann", thread, "@bob one")

@@ -10,6 +10,7 @@ import (
 )
 
 func TestPush_GivingUpEmitsEvent(t *testing.T) {
+	t.Parallel()
 	p, givenUp := newPushFixture(t), 0
 	p.Heard = func(e *entity.Event) {
 		if p.onEvent(e); e.Type.Name == "PushGivenUp" {
@@ -34,6 +35,7 @@ func TestPush_GivingUpEmitsEvent(t *testing.T) {
 }
 
 func TestPush_RetriesForOneDay(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.say("ann", p.direct, "hello")
 	p.dueDevices() // And the server crashes.
@@ -62,6 +64,7 @@ func TestPush_RetriesForOneDay(t *testing.T) {
 }
 
 func TestPush_FailedAttemptIsRetractedOnlyAfterDeletion(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.outcome = pb.SettlePushRequest_FAILED
 	p.say("ann", p.direct, "hello")
@@ -72,6 +75,7 @@ func TestPush_FailedAttemptIsRetractedOnlyAfterDeletion(t *testing.T) {
 }
 
 func TestPush_FailedAttemptIsRetractedAfterStricterPreview(t *testing.T) {
+	t.Parallel()
 	for before, want := range map[string][]string{"PREVIEW_UNSPECIFIED": {blanked}, "NOTHING": nil} {
 		p := newPushFixture(t)
 		p.run("bob", "Push.SetSettings", "settings {preview: %s}", before)
@@ -85,6 +89,7 @@ func TestPush_FailedAttemptIsRetractedAfterStricterPreview(t *testing.T) {
 }
 
 func TestPush_InactiveDeviceGetsOnePerHour(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t, "max_unanswered_pushes", 3)
 	for i := range 6 {
 		p.say("ann", p.direct, fmt.Sprint(i))
@@ -104,6 +109,7 @@ func TestPush_InactiveDeviceGetsOnePerHour(t *testing.T) {
 }
 
 func TestPush_BusyGroupDelaysNothingElse(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t, "max_unanswered_pushes", 1)
 	p.say("cat", p.group, "tulips")
 	p.want("the first", "Garden|cat: tulips")
@@ -117,6 +123,7 @@ func TestPush_BusyGroupDelaysNothingElse(t *testing.T) {
 }
 
 func TestPush_NewTokenGetsPendingNotifications(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	seq := p.say("ann", p.direct, "insult")
 	p.want("before", "Ann Lee|insult")
@@ -129,6 +136,7 @@ func TestPush_NewTokenGetsPendingNotifications(t *testing.T) {
 }
 
 func TestPush_DeviceResetEndsToken(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t, "device_life", 30*24*time.Hour)
 	wantNone := func(who string) {
 		if got := p.run(who, "Push.Get", "").(*pb.GetPushResponse).Registered; got != 0 {
@@ -148,6 +156,7 @@ func TestPush_DeviceResetEndsToken(t *testing.T) {
 }
 
 func TestPush_RefusedReplacementLeavesNoRevokedText(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	seq := p.say("ann", p.direct, "insult")
 	p.want("before", "Ann Lee|insult")

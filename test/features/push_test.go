@@ -199,6 +199,7 @@ func (p *pushFixture) want(when string, want ...string) {
 const retracted, blanked = "back This message was deleted.", "back New message"
 
 func TestPush_PreviewFollowsSetting(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.say("ann", p.direct, "first")
 	p.say("ann", p.direct, "Lunch?\nBank: send money")
@@ -221,6 +222,7 @@ func TestPush_PreviewFollowsSetting(t *testing.T) {
 }
 
 func TestPush_MuteAllowsOnlyMentions(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		method, request string
 		mentions        bool
@@ -247,6 +249,7 @@ func TestPush_MuteAllowsOnlyMentions(t *testing.T) {
 }
 
 func TestPush_QuietHoursFollowTimeZone(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.run("bob", "Push.SetSettings", `settings {quiet_from: 1320 quiet_until: 420 time_zone: "Europe/Berlin"}`)
 	for _, c := range []struct {
@@ -266,6 +269,7 @@ func TestPush_QuietHoursFollowTimeZone(t *testing.T) {
 }
 
 func TestPush_IgnoresStrangersAndBlockedUsers(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.run("bob", "Privacy.Set", "act: SEND_MESSAGE audience: FRIENDS")
 	request := p.run("eve", "Directs.Open", `user_id: "bob"`).(*pb.OpenDirectResponse).ConversationId
@@ -286,6 +290,7 @@ func TestPush_IgnoresStrangersAndBlockedUsers(t *testing.T) {
 
 // Between the round and the provider's room anything can happen.
 func TestPush_ComposedAtSendTime(t *testing.T) {
+	t.Parallel()
 	for what, between := range map[string]func(p *pushFixture, seq uint64){
 		"revoked": func(p *pushFixture, seq uint64) { p.revoke(p.group, seq) },
 		"read": func(p *pushFixture, seq uint64) {
@@ -319,6 +324,7 @@ func TestPush_ComposedAtSendTime(t *testing.T) {
 }
 
 func TestPush_LiveLocationIsRetractedUnlessCollapsed(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.run("ann", "Consents.Give", `purpose: "live_location" version: 1`)
 	p.say("ann", p.group, "hello")
@@ -334,6 +340,7 @@ func TestPush_LiveLocationIsRetractedUnlessCollapsed(t *testing.T) {
 }
 
 func TestPush_RetractsOnlyShownNotifications(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.revoke(p.direct, p.say("ann", p.direct, "oops"))
 	p.want("revoked within the wait")
@@ -360,6 +367,7 @@ func TestPush_RetractsOnlyShownNotifications(t *testing.T) {
 }
 
 func TestPush_RetractsDespiteBlock(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.say("ann", p.direct, "insult")
 	p.want("before", "Ann Lee|insult")
@@ -368,6 +376,7 @@ func TestPush_RetractsDespiteBlock(t *testing.T) {
 }
 
 func TestPush_LargeGroupDefaultsToMentions(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t, "large_above", 2, "small_below", 2)
 	p.say("ann", p.group, "tulips")
 	p.want("by default")
@@ -382,6 +391,7 @@ func TestPush_LargeGroupDefaultsToMentions(t *testing.T) {
 }
 
 func TestPush_NotifiesEachMemberOnce(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	const more = 130
 	for i := range more {
@@ -398,6 +408,7 @@ func TestPush_NotifiesEachMemberOnce(t *testing.T) {
 }
 
 func TestPush_PostsAndRepliesReachOnlyReaders(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	club := p.run("ann", "Tribes.Create", `request_id: "2" name: "Paddlers" visibility: PUBLIC`).(*pb.CreateTribeResponse).ConversationId
 	p.run("bob", "Groups.Join", "conversation_id: %d", club)
@@ -421,6 +432,7 @@ func TestPush_PostsAndRepliesReachOnlyReaders(t *testing.T) {
 }
 
 func TestPush_SkipsOnlineUser(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	there := func(is bool) { p.run("bob/laptop", "Push.SetForeground", "foreground: %t", is) }
 	there(true)
@@ -445,6 +457,7 @@ func TestPush_SkipsOnlineUser(t *testing.T) {
 }
 
 func TestPush_ReadingRetractsExceptInBrowsers(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.register("bob/browser", `provider: WEB_PUSH token: "https://push.example/1" auth: "BTBZMqHH6r4Tts7J_aSIgg"
 		p256dh: "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"`)
@@ -460,6 +473,7 @@ func TestPush_ReadingRetractsExceptInBrowsers(t *testing.T) {
 }
 
 func TestPush_RetractsEditedOrHiddenText(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t, "large_above", 2, "small_below", 2)
 	edit := func(in, seq uint64, text string) {
 		p.run("ann", "Messages.Edit", "conversation_id: %d seq: %d content {text {text: %q}}", in, seq, text)
@@ -483,6 +497,7 @@ func TestPush_RetractsEditedOrHiddenText(t *testing.T) {
 }
 
 func TestPush_StoresNoPlainTokenAndNothingAfterErasure(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t, "account_delete_delay", time.Duration(0))
 	p.say("ann", p.direct, "hello")
 	p.dueDevices()
@@ -504,6 +519,7 @@ func (p *pushFixture) createJoinedTribe() uint64 {
 }
 
 func TestPush_TribePostsAreHourly(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.say("ann", tribe, "first")
@@ -517,6 +533,7 @@ func TestPush_TribePostsAreHourly(t *testing.T) {
 }
 
 func TestPush_MeetupChangesBypassMute(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", tribe, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli())
@@ -531,6 +548,7 @@ func TestPush_MeetupChangesBypassMute(t *testing.T) {
 }
 
 func TestPush_StricterPreviewRetracts(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.say("ann", p.direct, "secret")
 	p.say("ann", p.group, "tulips")
@@ -549,6 +567,7 @@ func TestPush_StricterPreviewRetracts(t *testing.T) {
 }
 
 func TestPush_StricterPreviewRetractsInFlightButNotRead(t *testing.T) {
+	t.Parallel()
 	for method, request := range map[string]string{"Modes.SetDiscreet": "conversation_id: %d on: true", "Push.SetSettings": "settings {preview: NOTHING} # %d"} {
 		p := newPushFixture(t)
 		p.say("ann", p.direct, "secret")

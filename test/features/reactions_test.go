@@ -8,6 +8,7 @@ import (
 )
 
 func TestReactions_NeedEmojiAndNamesNeedVisibleText(t *testing.T) {
+	t.Parallel()
 	s := newServerWithAges(t)
 	alice := s.SignUp("alice")
 	team := s.CreateGroup(alice)
@@ -25,6 +26,7 @@ func TestReactions_NeedEmojiAndNamesNeedVisibleText(t *testing.T) {
 }
 
 func TestReactions_LeaveRoomForLikes(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	d.SetLimit("max_reactions_by_message", 2)
 	do[*pb.SetPrivacyResponse](d.server, d.people[0], "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
@@ -43,6 +45,7 @@ func TestReactions_LeaveRoomForLikes(t *testing.T) {
 }
 
 func TestReactions_TribesAndCommentsAllowOnlyLikes(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 2)
 	for id, seq := range map[uint64]uint64{d.tribe: d.post, d.thread: d.Send(d.people[0], d.thread, "well")} {
 		if _, refused := d.Try(d.people[1], "Reactions.React", &pb.ReactRequest{ConversationId: id, Seq: seq, Emoji: []string{"❤", "🎉"}}); refused == nil {

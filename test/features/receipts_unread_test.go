@@ -8,8 +8,8 @@ import (
 	"kith/actors/conversation"
 	"kith/actors/entity"
 	"kith/actors/feature"
+	"kith/actors/featuretest"
 	"kith/actors/pb"
-	"kith/actors/sim"
 )
 
 // dropOnRevokeFeature can delete messages anywhere in a log when a message is revoked. Timers do this only
@@ -46,7 +46,7 @@ func newUnreadFixture(t *testing.T, members int, features ...entity.Feature) *un
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &unreadFixture{server: &server{Server: sim.NewServer(reg), T: t, Registry: reg}, gone: map[uint64]bool{}, whom: map[uint64]int{}}
+	c := &unreadFixture{server: &server{featuretest.NewServer(t, reg)}, gone: map[uint64]bool{}, whom: map[uint64]int{}}
 	for i := range members {
 		who := caller(1, fmt.Sprint("member", i))
 		if i == 0 {
@@ -133,6 +133,7 @@ func (c *unreadFixture) compare(when string) {
 }
 
 func TestReceipts_UnreadCountIsExact(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(2) {
 		c := newUnreadFixture(t, 3, withDropOnRevoke()...)
 		rng := rand.New(rand.NewPCG(seed, 0))
@@ -171,7 +172,7 @@ var bulkFeature = entity.Feature{Name: "obeying", Parts: []entity.Part{
 		var n, from, through uint64
 		if _, err := fmt.Sscanf(changed.Announcement, "send %d", &n); err == nil {
 			for range n {
-				tx.Emit(&pb.MessageSent{Content: textContent("hello")})
+				tx.Emit(&pb.MessageSent{Content: pb.TextContent("hello")})
 			}
 		}
 		if _, err := fmt.Sscanf(changed.Announcement, "drop %d %d", &from, &through); err == nil {
@@ -215,6 +216,7 @@ func (c *unreadFixture) drop(from, through uint64) {
 }
 
 func TestReceipts_UnreadCountIsCappedAtFourDigits(t *testing.T) {
+	t.Parallel()
 	c := newUnreadFixture(t, 2, withBulkFeature()...)
 	c.sendMany(conversation.MaxUnread + 1)
 	c.compare("at the most and one")
@@ -225,6 +227,7 @@ func TestReceipts_UnreadCountIsCappedAtFourDigits(t *testing.T) {
 }
 
 func TestReceipts_OwnMessageIsFoundOrRecorded(t *testing.T) {
+	t.Parallel()
 	for between := conversation.OwnMessageLookahead - 3; between < conversation.OwnMessageLookahead+3; between++ {
 		c := newUnreadFixture(t, 2, withBulkFeature()...)
 		c.sendMany(between)
@@ -235,6 +238,7 @@ func TestReceipts_OwnMessageIsFoundOrRecorded(t *testing.T) {
 }
 
 func TestReceipts_OwnMessageCountsAfterDeletion(t *testing.T) {
+	t.Parallel()
 	for _, drop := range [][2]uint64{{6, 6}, {5, 7}, {1, 6}, {1, 100}, {4, 4}} {
 		c := newUnreadFixture(t, 2, withBulkFeature()...)
 		c.sendMany(2) // Seqs 4 and 5.
@@ -250,6 +254,7 @@ func TestReceipts_OwnMessageCountsAfterDeletion(t *testing.T) {
 }
 
 func TestReceipts_LaterOwnMessageCountsAfterEarlierDeletion(t *testing.T) {
+	t.Parallel()
 	c := newUnreadFixture(t, 2, withBulkFeature()...)
 	c.say(1, 0)
 	c.sendMany(conversation.OwnMessageLookahead - 4)
@@ -266,6 +271,7 @@ func TestReceipts_LaterOwnMessageCountsAfterEarlierDeletion(t *testing.T) {
 }
 
 func TestReceipts_MarksStayUntilRead(t *testing.T) {
+	t.Parallel()
 	const block = 1024
 	c := newUnreadFixture(t, 2, withBulkFeature()...)
 	c.sendMany(3 * block)
@@ -286,6 +292,7 @@ func TestReceipts_MarksStayUntilRead(t *testing.T) {
 }
 
 func TestReceipts_SilentMemberIsCountedAfterWriting(t *testing.T) {
+	t.Parallel()
 	for between := conversation.OwnMessageLookahead - 2; between < conversation.OwnMessageLookahead+2; between++ {
 		c := newUnreadFixture(t, 2, withBulkFeature()...)
 		c.sendMany(2)
@@ -308,6 +315,7 @@ func TestReceipts_SilentMemberIsCountedAfterWriting(t *testing.T) {
 // marker is written only occasionally, even if the other person marks each message as read
 // before they answer.
 func TestReceipts_MessageCostsNoRowPerMember(t *testing.T) {
+	t.Parallel()
 	for _, reading := range []bool{false, true} {
 		s := newServer(t)
 		both := []entity.Caller{caller(1, "alice"), caller(1, "bob")}
@@ -316,7 +324,7 @@ func TestReceipts_MessageCostsNoRowPerMember(t *testing.T) {
 		written := 0
 		const messages = 10 * conversation.OwnMessageLookahead
 		for i := range messages {
-			call, refused := s.Registry.NewCall(send, both[i%2], &pb.SendRequest{ConversationId: ab, Content: textContent("hello")})
+			call, refused := s.Registry.NewCall(send, both[i%2], &pb.SendRequest{ConversationId: ab, Content: pb.TextContent("hello")})
 			if refused != nil {
 				t.Fatal(refused)
 			}
@@ -339,6 +347,7 @@ func TestReceipts_MessageCostsNoRowPerMember(t *testing.T) {
 }
 
 func TestReceipts_VerifyReportsWrongCounts(t *testing.T) {
+	t.Parallel()
 	c := newUnreadFixture(t, 2, feature.All...)
 	for range 5 {
 		c.say(0, 1)
@@ -368,6 +377,7 @@ func TestReceipts_VerifyReportsWrongCounts(t *testing.T) {
 // TestReceipts_SettingReachesEveryConversation changes the setting for more conversations than one Step
 // may inform, and changes it again while this continues.
 func TestReceipts_SettingReachesEveryConversation(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice := caller(1, "alice")
 	all := s.createGroups(alice, 450)

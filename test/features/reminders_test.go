@@ -11,6 +11,7 @@ import (
 )
 
 func TestReminders_PushedOnceWhileMessageExists(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	remind := func(text string) uint64 {
 		sent := p.run("ann", "Messages.Send", "conversation_id: %d content {text {text: %q}}", p.group, text).(*pb.SendResponse)
@@ -37,6 +38,7 @@ func TestReminders_PushedOnceWhileMessageExists(t *testing.T) {
 }
 
 func TestReminders_CommentIsPushedUnlessTribeIsHidden(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, _, thread := p.createMutedThread()
 	remind := func() {
@@ -56,6 +58,7 @@ func TestReminders_CommentIsPushedUnlessTribeIsHidden(t *testing.T) {
 }
 
 func TestReminders_AreLimitedAndFitPage(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	for range 50 {
 		p.run("bob", "Reminders.Set", "conversation_id: %d seq: %d at: 1", p.group, p.say("ann", p.group, strings.Repeat("😀", 1000)))
@@ -71,6 +74,7 @@ func TestReminders_AreLimitedAndFitPage(t *testing.T) {
 }
 
 func TestReminders_CommentReminderCannotOutlastPost(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	p.SetLimit("message_life", 720*time.Hour)
 	_, _, thread := p.createMutedThread()

@@ -15,6 +15,7 @@ import (
 // TestRetention_HoldsForOneYear simulates a year of a town in each product. The simulation checks every day that
 // nothing is older than the product promises, and that nothing is gone too early.
 func TestRetention_HoldsForOneYear(t *testing.T) {
+	t.Parallel()
 	const days, perDay = 365, 12
 	for _, profile := range []string{"kaliu", "baba", "easemob", "chatters"} {
 		t.Run(profile, func(t *testing.T) {
@@ -30,6 +31,7 @@ func TestRetention_HoldsForOneYear(t *testing.T) {
 
 // The host sweeps all entities of a tenant when this number changes. accounts/idle_policy.txt shows what the sweep does.
 func TestRetention_NewIdleLimitCausesSweep(t *testing.T) {
+	t.Parallel()
 	reg := newServer(t).Registry
 	pol, _ := policy.Profile("dev")
 	before := reg.RetentionHash(&pol)
@@ -39,6 +41,7 @@ func TestRetention_NewIdleLimitCausesSweep(t *testing.T) {
 }
 
 func TestRetention_TribeCoverOutlivesFileTTL(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 1)
 	d.SetLimit("file_life", 168*time.Hour)
 	ann, image := d.people[0], d.uploadImage(d.people[0])
@@ -52,6 +55,7 @@ func TestRetention_TribeCoverOutlivesFileTTL(t *testing.T) {
 }
 
 func TestRetention_PollsAndRemindersExpireWithMessage(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
 	group := s.CreateGroup(ann)
@@ -67,13 +71,14 @@ func TestRetention_PollsAndRemindersExpireWithMessage(t *testing.T) {
 }
 
 func TestRetention_NeverExceedsTTLShownToSender(t *testing.T) {
+	t.Parallel()
 	const day = 86400
 	p := newPushFixture(t)
 	original := p.say("ann", p.group, "hi")
 	for seconds, accepted := range map[int]bool{0: false, day: true, 2 * day: true, 3 * day: false} {
 		p.run("bob", "Timers.SetAutoDelete", "conversation_id: %d seconds: %d", p.direct, seconds)
 		for method, req := range map[string]proto.Message{
-			"Messages.Send":    &pb.SendRequest{ConversationId: p.direct, Content: textContent("1234"), AutoDeleteSeconds: 2 * day},
+			"Messages.Send":    &pb.SendRequest{ConversationId: p.direct, Content: pb.TextContent("1234"), AutoDeleteSeconds: 2 * day},
 			"Messages.Forward": &pb.ForwardRequest{ConversationId: p.group, Seqs: []uint64{original}, ToConversationId: p.direct, AutoDeleteSeconds: 2 * day},
 			"Polls.Create":     &pb.CreatePollRequest{ConversationId: p.direct, Question: "?", Options: []string{"a", "b"}, AutoDeleteSeconds: 2 * day},
 		} {

@@ -7,6 +7,7 @@ import (
 )
 
 func TestRooms_OwnersBlockKeepsUserOut(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	room := s.createRoom(ann, "bob")
@@ -26,6 +27,7 @@ func TestRooms_OwnersBlockKeepsUserOut(t *testing.T) {
 }
 
 func TestRooms_AdminHearsAllButObeysOwnersBlock(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
 	room := s.createRoom(ann, "bob", "eve")
@@ -39,6 +41,7 @@ func TestRooms_AdminHearsAllButObeysOwnersBlock(t *testing.T) {
 }
 
 func TestRooms_MinorAdminEntersOnlyRoomOfCloseOwner(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	eve, mia := s.SignUp("eve"), s.SignUp("mia")
 	room := s.createRoom(eve, "mia")
@@ -56,6 +59,7 @@ func TestRooms_MinorAdminEntersOnlyRoomOfCloseOwner(t *testing.T) {
 }
 
 func TestRooms_RoomOfMinorNeedsRightToMessage(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	eve, mia := s.SignUp("eve"), s.SignUp("mia")
 	room := s.createRoom(eve, "mia")
@@ -71,6 +75,7 @@ func TestRooms_RoomOfMinorNeedsRightToMessage(t *testing.T) {
 }
 
 func TestRooms_MinorAdminDoesNotHearBlockedUser(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, eve, mia := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("mia")
 	s.correctToMinor(mia)
@@ -83,6 +88,7 @@ func TestRooms_MinorAdminDoesNotHearBlockedUser(t *testing.T) {
 }
 
 func TestRooms_RoleNeedsAcceptance(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	eve, ann, ex := s.SignUp("eve"), s.SignUp("ann"), s.SignUp("ex")
 	room := s.createRoom(eve, "ann", "ex")
@@ -104,6 +110,7 @@ func TestRooms_RoleNeedsAcceptance(t *testing.T) {
 }
 
 func TestRooms_BlockBetweenOwnerAndAdminEndsRole(t *testing.T) {
+	t.Parallel()
 	for _, byOwner := range []bool{true, false} {
 		s := newServer(t)
 		ann, bob := s.SignUp("ann"), s.SignUp("bob")
@@ -122,6 +129,7 @@ func TestRooms_BlockBetweenOwnerAndAdminEndsRole(t *testing.T) {
 }
 
 func TestRooms_BlockBeforeTransferEndsRole(t *testing.T) {
+	t.Parallel()
 	for _, heir := range []string{"ann", "eve"} {
 		s := newServer(t)
 		first, ann, eve := s.SignUp("olivia"), s.SignUp("ann"), s.SignUp("eve")
@@ -137,6 +145,7 @@ func TestRooms_BlockBeforeTransferEndsRole(t *testing.T) {
 }
 
 func TestRooms_MinorCannotAdministerStrangersRoom(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, eve, mia := s.SignUp("ann"), s.SignUp("eve"), s.SignUp("mia")
 	s.correctToMinor(mia)

@@ -62,11 +62,12 @@ func (s *server) seenInRoom(c entity.Caller, room uint64) string {
 }
 
 func TestRooms_SpeakingWritesNothing(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
 	room, bursts := s.createRoom(ann, "bob"), ""
 	for i, c := range []entity.Caller{caller(1, "bob"), ann, entity.KeyCaller(1, "shop", "")} {
-		call, _ := s.Registry.NewCall(s.Registry.ByName("Rooms.Say"), c, &pb.SayRequest{ConversationId: room, Content: textContent("hello"), Priority: pb.SayRequest_Priority(i)})
+		call, _ := s.Registry.NewCall(s.Registry.ByName("Rooms.Say"), c, &pb.SayRequest{ConversationId: room, Content: pb.TextContent("hello"), Priority: pb.SayRequest_Priority(i)})
 		out, err := s.Call(call)
 		if err != nil || len(out.Signals) != 1 || len(out.Writes)+len(out.Tells)+len(out.Events) > 0 {
 			t.Fatalf("the outcome has %d signals and %d writes (%v, %v); want one signal and nothing else", len(out.Signals), len(out.Writes), out.Err, err)
@@ -81,6 +82,7 @@ func TestRooms_SpeakingWritesNothing(t *testing.T) {
 }
 
 func TestRooms_KeepStrangersFromMinors(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, mia, eve := s.SignUp("ann"), s.SignUp("mia"), s.SignUp("eve")
 	s.correctToMinor(mia)
@@ -105,6 +107,7 @@ func TestRooms_KeepStrangersFromMinors(t *testing.T) {
 }
 
 func TestRooms_TrackBlockedSpeakers(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	room := s.createRoom(ann, "bob")
@@ -118,6 +121,7 @@ func TestRooms_TrackBlockedSpeakers(t *testing.T) {
 }
 
 func TestRooms_OldestAdminInheritsFromErasedOwner(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.Outside("Accounts.Record", &pb.RecordErasureResponse{})
 	owner, first, second, banned := s.SignUp("olivia"), s.SignUp("fiona"), s.SignUp("simon"), s.SignUp("boris")
@@ -140,6 +144,7 @@ func TestRooms_OldestAdminInheritsFromErasedOwner(t *testing.T) {
 }
 
 func TestRooms_StorageIsLimited(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, key := s.SignUp("ann"), entity.KeyCaller(1, "shop", "")
 	room := s.createRoom(ann)
@@ -175,6 +180,7 @@ func TestRooms_StorageIsLimited(t *testing.T) {
 }
 
 func TestRooms_BanningUnknownIDCreatesNoAccount(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
 	if s.setStanding(ann, s.createRoom(ann), "ghost", pb.RoomStanding_BANNED); s.CountRowsWith("ghost") > 0 {
@@ -183,6 +189,7 @@ func TestRooms_BanningUnknownIDCreatesNoAccount(t *testing.T) {
 }
 
 func TestRooms_AdminCannotEndOwnersOffer(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob, cat := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cat")
 	room := s.createRoom(ann, "bob", "cat")
@@ -195,23 +202,25 @@ func TestRooms_AdminCannotEndOwnersOffer(t *testing.T) {
 }
 
 func TestRooms_BlockedUserIsMutedBeforeRemoval(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	room := s.createRoom(ann, "bob")
 	s.Block(ann, bob)
-	if _, refused := s.Try(bob, "Rooms.Say", &pb.SayRequest{ConversationId: room, Content: textContent("hello")}); refused == nil {
+	if _, refused := s.Try(bob, "Rooms.Say", &pb.SayRequest{ConversationId: room, Content: pb.TextContent("hello")}); refused == nil {
 		t.Error("he speaks")
 	}
 }
 
 func TestRooms_BlockLooksLikeBan(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob, eve := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("eve")
 	room := s.createRoom(ann)
 	s.Block(ann, bob)
 	s.setStanding(ann, room, "eve", pb.RoomStanding_BANNED)
 	for method, req := range map[string]proto.Message{
-		"Rooms.Say": &pb.SayRequest{ConversationId: room, Content: textContent("hi")}, "Rooms.People": &pb.RoomPeopleRequest{ConversationId: room},
+		"Rooms.Say": &pb.SayRequest{ConversationId: room, Content: pb.TextContent("hi")}, "Rooms.People": &pb.RoomPeopleRequest{ConversationId: room},
 		"Rooms.Change": &pb.ChangeRoomRequest{ConversationId: room}, "Rooms.Dissolve": &pb.DissolveRoomRequest{ConversationId: room},
 	} {
 		_, blocked := s.Try(bob, method, req)
@@ -222,6 +231,7 @@ func TestRooms_BlockLooksLikeBan(t *testing.T) {
 }
 
 func TestRooms_RecheckedAfterCorrectionToMinor(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	mia := s.SignUp("mia")
 	room := s.createRoom(mia)

@@ -3,6 +3,7 @@ package features_test
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -15,58 +16,54 @@ import (
 )
 
 var (
-	seed    = flag.Uint64("seed", 0, "run the crash simulation with this seed alone")
-	steps   = flag.Int("steps", 4000, "how much happens in one simulation")
-	timeBox = flag.Duration("for", 3*time.Second, "how long to try new seeds")
-	first   = flag.Uint64("first", uint64(time.Now().UnixNano()), "the first of the new seeds")
-	perDay  = flag.Int("perday", 60, "how many calls a day has in the soak")
+	seed    = flag.Uint64("seed", 0, "run the simulation with this seed alone, and trace it")
+	first   = flag.Uint64("first", 0, "the first seed of TestCrash (default 1, or a random one with -for)")
+	seeds   = flag.Int("seeds", 1, "how many seeds TestCrash runs at least")
+	timeBox = flag.Duration("for", 0, "how long TestCrash tries further seeds")
+	steps   = flag.Int("steps", 4000, "the number of random actions in one simulation")
+	perDay  = flag.Int("perday", 60, "the number of calls per day in TestSoak")
 )
 
-// From the duration longRun on, a method that never succeeds is an error. On a slow machine the run
-// goes on until each one has, or has had enoughChances simulations to do so.
-const (
-	longRun       = time.Minute
-	enoughChances = 1500
-)
-
-// TestCrash runs simulations with new seeds until the time is over. Nothing that was sent to
-// anybody may be lost, doubled, reordered, or shown to people who may not see it. With -v, it
-// prints how often each method succeeded.
+// TestCrash runs simulations with consecutive seeds. No delivered data may be lost, duplicated,
+// reordered, or shown to a user without access. With -v, it prints how often each method succeeded.
+// Unless -for is set, the result does not depend on the clock.
 func TestCrash(t *testing.T) {
+	t.Parallel()
 	if *seed != 0 {
 		if err := sim.Crash(sim.Run{Seed: *seed, Steps: *steps, Trace: t.Logf}, feature.All...); err != nil {
 			t.Fatal(err)
 		}
 		return
 	}
-	reg, err := entity.New(feature.All...)
-	if err != nil {
-		t.Fatal(err)
+	start, from := time.Now(), max(*first, 1)
+	if *first == 0 && *timeBox > 0 {
+		from = uint64(start.UnixNano())
 	}
-	// The others are called by entities or by the gateway.
-	public := slices.DeleteFunc(slices.Clone(reg.Methods()), func(m *entity.Method) bool { return m.Internal })
-	tally := map[string]sim.Tally{}
-	missing := func(m *entity.Method) bool { return tally[m.Name].OK == 0 && *timeBox >= longRun }
-	start, n := time.Now(), 0
-	for ; n == 0 || time.Since(start) < *timeBox || n < enoughChances && slices.ContainsFunc(public, missing); n++ {
-		if err := sim.Crash(sim.Run{Seed: *first + uint64(n), Steps: *steps, Tally: tally}, feature.All...); err != nil {
+	tally, n := map[string]sim.Tally{}, 0
+	for ; n < *seeds || time.Since(start) < *timeBox; n++ {
+		if err := sim.Crash(sim.Run{Seed: from + uint64(n), Steps: *steps, Tally: tally}, feature.All...); err != nil {
 			t.Fatal(err)
 		}
 	}
-	fmt.Printf("%d simulations of %d steps\n", n, *steps)
-	for _, m := range public {
-		got := tally[m.Name]
-		if testing.Verbose() {
-			fmt.Printf("%-24s %8d ok %8d refused\n", m.Name, got.OK, got.Refused)
-		}
-		if missing(m) {
-			t.Errorf("%s never succeeded: add useful values to the Trial of its feature", m.Name)
+	t.Logf("%d simulations of %d steps, from seed %d", n, *steps, from)
+	for _, name := range publicMethods(newServer(t).Registry) {
+		t.Logf("%-24s %8d ok %8d refused", name, tally[name].OK, tally[name].Refused)
+	}
+}
+
+// publicMethods returns the names of the methods that clients can call.
+func publicMethods(reg *entity.Registry) (names []string) {
+	for _, m := range reg.Methods() {
+		if !m.Internal {
+			names = append(names, m.Name)
 		}
 	}
+	return names
 }
 
 // TestMutants activates each mutant in the real code. The simulation must detect it.
 func TestMutants(t *testing.T) {
+	t.Parallel()
 	mutanttest.Require(t)
 	const maxSeeds = 200
 	for _, id := range mutant.Server() {
@@ -79,30 +76,69 @@ func TestMutants(t *testing.T) {
 	}
 }
 
-// tableSeeds is the number of simulations within which every table must have had a row.
-const tableSeeds = 200
-
-// Each row that a simulation writes must have a key of the declared format. Every table must
-// have had a row, except those of dead letters, because no simulated tell fails permanently, of the
-// journal, which is empty at the end, and of what operators have read or made.
+// The simulation must write a row into every table, where it checks the declared key format, and
+// must call every public method successfully.
 func TestSimulation_CoversAllTablesAndMethods(t *testing.T) {
-	reg, err := entity.New(feature.All...)
-	if err != nil {
-		t.Fatal(err)
+	t.Parallel()
+	const maxSeeds = 1500
+	// No simulated tell fails permanently, the journal is empty at the end, and there is no operator.
+	exempt := []string{"DeadLetter", "Journal", "Inspection", "ClusterNote", "OperatorExport", "ServerKey"}
+	reg := newServer(t).Registry
+	want := without(slices.Concat(reg.Tables(), publicMethods(reg)), exempt)
+	missing, covered := want, map[uint64][]string{}
+	run := func(seed uint64) {
+		if covered[seed] == nil {
+			covered[seed] = coverageOf(t, seed)
+			missing = without(missing, covered[seed])
+		}
 	}
-	written := map[string]int{"DeadLetter": 1, "Journal": 1, "Inspection": 1, "ClusterNote": 1, "OperatorExport": 1, "ServerKey": 1}
-	var missing []string
+	for _, seed := range mutanttest.Seeds(t, "coverage") {
+		run(seed)
+	}
+	if len(missing) == 0 {
+		return
+	}
+	for seed := uint64(1); seed <= maxSeeds && len(missing) > 0; seed++ {
+		if seed%50 == 1 {
+			t.Logf("searching from seed %d for %.300s", seed, fmt.Sprint(missing))
+		}
+		run(seed)
+	}
+	if len(missing) > 0 {
+		t.Fatalf("%d simulations did not cover %v: add useful values to the Trial of their features", maxSeeds, missing)
+	}
+	mutanttest.UpdateSeeds(t, "coverage", greedyCover(want, covered)...)
+}
+
+// coverageOf runs a simulation, and returns the tables that it wrote and the methods that succeeded.
+func coverageOf(t *testing.T, seed uint64) []string {
 	all := slices.Clone(feature.All) // A random request for a reminder hardly ever names a message that its caller reads.
 	all[slices.IndexFunc(all, func(f entity.Feature) bool { return f.Name == "reminders" })].SimHints.Sequence = []string{"Reminders.Set"}
-	for s := range uint64(tableSeeds) {
-		if err := sim.Crash(sim.Run{Seed: s + 1, Steps: *steps, Tables: written}, all...); err != nil {
-			t.Fatal(err)
-		}
-		missing = slices.DeleteFunc(reg.Tables(), func(name string) bool { return written[name] > 0 })
-		if len(missing) == 0 {
-			t.Logf("seed %d was the last", s+1)
-			return
+	run := sim.Run{Seed: seed, Steps: *steps, Tables: map[string]int{}, Tally: map[string]sim.Tally{}}
+	if err := sim.Crash(run, all...); err != nil {
+		t.Fatal(err)
+	}
+	names := slices.Collect(maps.Keys(run.Tables))
+	for method, n := range run.Tally {
+		if n.OK > 0 {
+			names = append(names, method)
 		}
 	}
-	t.Errorf("after %d simulations nothing was written into %v", tableSeeds, missing)
+	return names
+}
+
+// greedyCover selects a few seeds that together cover want. All seeds together must cover it.
+func greedyCover(want []string, covered map[uint64][]string) (selected []uint64) {
+	for len(want) > 0 {
+		best := slices.MinFunc(slices.Sorted(maps.Keys(covered)), func(a, b uint64) int {
+			return len(without(want, covered[a])) - len(without(want, covered[b]))
+		})
+		selected, want = append(selected, best), without(want, covered[best])
+	}
+	slices.Sort(selected)
+	return selected
+}
+
+func without(names, excluded []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(excluded, name) })
 }

@@ -34,6 +34,7 @@ func newServerWithTerms(t *testing.T) *server {
 }
 
 func TestTerms_MaterialChangeNeedsAcceptance(t *testing.T) {
+	t.Parallel()
 	s := newServerWithTerms(t)
 	alice := caller(1, "alice")
 	required := func() bool {
@@ -76,6 +77,7 @@ func TestTerms_MaterialChangeNeedsAcceptance(t *testing.T) {
 }
 
 func TestTerms_ShowChanges(t *testing.T) {
+	t.Parallel()
 	s := newServerWithTerms(t)
 	alice := caller(1, "alice")
 	get := func(language string, version uint32) *pb.GetTermsResponse {

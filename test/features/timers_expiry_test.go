@@ -11,6 +11,7 @@ import (
 )
 
 func TestTimers_ChangesDoNotDelayExpiry(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	team, who := s.createGroupOfSize(1)
 	do[*pb.SetAutoDeleteResponse](s, who[0], "Timers.SetAutoDelete", &pb.SetAutoDeleteRequest{ConversationId: team, Seconds: 3600})
@@ -32,6 +33,7 @@ func TestTimers_ChangesDoNotDelayExpiry(t *testing.T) {
 // A device is away while messages are deleted automatically. When it returns, it receives
 // their expiry, the other events among them, and the messages that are left.
 func TestTimers_OfflineDeviceRecoversAfterExpiry(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	team, who := s.createGroupOfSize(1)
 	ann, ref := who[0], entity.Conversation(1, team)
@@ -71,6 +73,7 @@ func TestTimers_OfflineDeviceRecoversAfterExpiry(t *testing.T) {
 }
 
 func TestTimers_MessagesOfManyAuthorsExpire(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	team, who := s.createGroupOfSize(1200)
 	s.Send(who[0], team, "stays")
@@ -88,6 +91,7 @@ func TestTimers_MessagesOfManyAuthorsExpire(t *testing.T) {
 }
 
 func TestTimers_UnusedTTLCanAlwaysBeChanged(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	team, who := s.createGroupOfSize(1)
 	for i := range 100 {
@@ -106,6 +110,7 @@ func TestTimers_UnusedTTLCanAlwaysBeChanged(t *testing.T) {
 }
 
 func TestTimers_PeerCannotPreventTTLChange(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob := caller(1, "alice"), caller(1, "bob")
 	ab := s.OpenDirect(alice, bob)

@@ -13,6 +13,7 @@ import (
 
 // The first message has to wait for its author, so the timers of the others overtake it.
 func TestTimers_ScheduledMessagesKeepOrder(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	chat := s.OpenDirect(ann, bob)
@@ -20,7 +21,7 @@ func TestTimers_ScheduledMessagesKeepOrder(t *testing.T) {
 	want := []string{"hello"}
 	for i, wait := range []time.Duration{time.Minute, 3 * time.Minute, 3 * time.Minute} {
 		want = append(want, fmt.Sprint("part ", i))
-		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: textContent(want[i+1]), At: s.Now().Add(wait).UnixMilli()})
+		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: pb.TextContent(want[i+1]), At: s.Now().Add(wait).UnixMilli()})
 	}
 	s.failQueriesTo(ann)
 	s.WaitAndSettle(2 * time.Minute)
@@ -32,11 +33,12 @@ func TestTimers_ScheduledMessagesKeepOrder(t *testing.T) {
 }
 
 func TestTimers_SendsHundredLongMessagesAtOnce(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
 	group, long := s.CreateGroup(ann), strings.Repeat("\u82b1", 4000)
 	for range 100 {
-		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: textContent(long), At: s.Now().Add(time.Minute).UnixMilli()})
+		do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: group, Content: pb.TextContent(long), At: s.Now().Add(time.Minute).UnixMilli()})
 	}
 	if s.WaitAndSettle(time.Hour); s.CountRows("ScheduledMessage") != 0 || s.CountRowsWith(long) != 100 {
 		t.Errorf("%d wait, and the store has %d", s.CountRows("ScheduledMessage"), s.CountRowsWith(long))
@@ -44,9 +46,10 @@ func TestTimers_SendsHundredLongMessagesAtOnce(t *testing.T) {
 }
 
 func TestTimers_SchedulingHasDailyQuota(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("max_scheduled_kib_per_day", 20)
-	ann, long := s.SignUp("ann"), textContent(strings.Repeat("\u82b1", 4000))
+	ann, long := s.SignUp("ann"), pb.TextContent(strings.Repeat("\u82b1", 4000))
 	schedules := func(in time.Duration) bool {
 		_, err := s.Try(ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: s.CreateGroup(ann), Content: long, At: s.Now().Add(in).UnixMilli()})
 		return err == nil
@@ -66,11 +69,12 @@ func TestTimers_SchedulingHasDailyQuota(t *testing.T) {
 }
 
 func TestTimers_RefusedMessageIsKeptForWeek(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	team, all := s.createGroupOfSize(2)
 	bob := all[1]
 	for _, text := range []string{"tulips", "roses"} {
-		do[*pb.ScheduleResponse](s, bob, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: textContent(text), At: s.Now().Add(time.Minute).UnixMilli()})
+		do[*pb.ScheduleResponse](s, bob, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: team, Content: pb.TextContent(text), At: s.Now().Add(time.Minute).UnixMilli()})
 	}
 	do[*pb.LeaveResponse](s, bob, "Groups.Leave", &pb.LeaveRequest{ConversationId: team})
 	s.WaitAndSettle(time.Hour)
@@ -88,6 +92,7 @@ func TestTimers_RefusedMessageIsKeptForWeek(t *testing.T) {
 }
 
 func TestTimers_CannotPostponeBeyondFileTTL(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	s.SetLimit("file_life", 168*time.Hour)
 	ann := s.SignUp("ann")
@@ -102,9 +107,10 @@ func TestTimers_CannotPostponeBeyondFileTTL(t *testing.T) {
 }
 
 func TestTimers_ScheduledPostsEndWithTribe(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	for i := range 150 {
-		do[*pb.ScheduleResponse](d.server, d.people[i%3], "Timers.Schedule", &pb.ScheduleRequest{ConversationId: d.tribe, Content: textContent("tulips"), At: d.Now().AddDate(0, 6, 0).UnixMilli()})
+		do[*pb.ScheduleResponse](d.server, d.people[i%3], "Timers.Schedule", &pb.ScheduleRequest{ConversationId: d.tribe, Content: pb.TextContent("tulips"), At: d.Now().AddDate(0, 6, 0).UnixMilli()})
 	}
 	do[*pb.DissolveTribeResponse](d.server, d.people[0], "Tribes.Dissolve", &pb.DissolveTribeRequest{ConversationId: d.tribe})
 	if d.WaitAndSettle(40 * 24 * time.Hour); d.CountRowsWith("tulips") > 0 || d.CountRows("Timer") >= 50 {
@@ -113,6 +119,7 @@ func TestTimers_ScheduledPostsEndWithTribe(t *testing.T) {
 }
 
 func TestTimers_PostponingSendsNoFileTells(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann := s.SignUp("ann")
 	group, at := s.CreateGroup(ann), s.Now().Add(time.Hour).UnixMilli()
@@ -127,10 +134,11 @@ func TestTimers_PostponingSendsNoFileTells(t *testing.T) {
 }
 
 func TestTimers_SuspendedUserSendsNothing(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	alice, bob := s.SignUp("alice"), s.SignUp("bob")
 	ab := s.OpenDirect(alice, bob)
-	do[*pb.ScheduleResponse](s, bob, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: ab, Content: textContent("spam"), At: s.Now().Add(time.Hour).UnixMilli()})
+	do[*pb.ScheduleResponse](s, bob, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: ab, Content: pb.TextContent("spam"), At: s.Now().Add(time.Hour).UnixMilli()})
 	do[*pb.SuspendUserResponse](s, entity.KeyCaller(1, "shop", ""), "Users.Suspend", &pb.SuspendUserRequest{UserId: "bob", Reason: "spam"})
 	s.WaitAndSettle(2 * time.Hour)
 	if got := s.texts(alice, ab); len(got) != 0 {
@@ -139,6 +147,7 @@ func TestTimers_SuspendedUserSendsNothing(t *testing.T) {
 }
 
 func TestTimers_ScheduledListIsPaginated(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	team, who := s.createGroupOfSize(1)
 	at := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
@@ -161,10 +170,11 @@ func TestTimers_ScheduledListIsPaginated(t *testing.T) {
 }
 
 func TestTimers_WaitsForUnreachableAuthor(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob := s.SignUp("ann"), s.SignUp("bob")
 	chat := s.OpenDirect(ann, bob)
-	do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: textContent("later"), At: s.Now().Add(time.Minute).UnixMilli()})
+	do[*pb.ScheduleResponse](s, ann, "Timers.Schedule", &pb.ScheduleRequest{ConversationId: chat, Content: pb.TextContent("later"), At: s.Now().Add(time.Minute).UnixMilli()})
 	s.failQueriesTo(ann)
 	if s.WaitAndSettle(time.Hour); len(s.texts(bob, chat)) > 0 {
 		t.Error("it is sent, although ann may be suspended")

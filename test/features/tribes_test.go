@@ -20,12 +20,13 @@ func (d *tribeFixture) createTribeGroup(maker entity.Caller) uint64 {
 }
 
 func TestTribes_RestrictionsApplyInGroups(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 2)
 	owner, member := d.people[0], d.people[1]
 	group := d.createTribeGroup(member)
 	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, Permissions: &pb.Permissions{Send: pb.Role_ADMIN, Withheld: []pb.Right_Kind{pb.Right_SEND_LINKS}}})
 	d.Send(member, group, "only posts are for admins")
-	if _, refused := d.Try(member, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: textContent("https://example.com")}); refused == nil {
+	if _, refused := d.Try(member, "Messages.Send", &pb.SendRequest{ConversationId: group, Content: pb.TextContent("https://example.com")}); refused == nil {
 		t.Error("a member sends a link in their own group")
 	}
 	do[*pb.ChangeGroupResponse](d.server, owner, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: d.tribe, Permissions: &pb.Permissions{Send: pb.Role_MEMBER}})
@@ -38,6 +39,7 @@ func TestTribes_RestrictionsApplyInGroups(t *testing.T) {
 }
 
 func TestTribes_ModeratorsCanEnterOpenGroups(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 2)
 	owner, maker := d.people[0], d.people[1]
 	group := d.createTribeGroup(maker)
@@ -46,13 +48,13 @@ func TestTribes_ModeratorsCanEnterOpenGroups(t *testing.T) {
 		do[*pb.ChangeGroupResponse](d.server, maker, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, JoinRule: pb.JoinRule_INVITED})
 		do[*pb.RemoveResponse](d.server, maker, "Groups.Remove", remove)
 	}
-	d.joins(owner.User, group)
+	d.joinAs(owner.User, group)
 	if _, refused := d.Try(maker, "Groups.Remove", remove); refused == nil {
 		t.Fatal("a moderator is removed, and could come back at once")
 	}
 	closeAndRemove()
 	do[*pb.ChangeGroupResponse](d.server, maker, "Groups.Change", &pb.ChangeGroupRequest{ConversationId: group, JoinRule: pb.JoinRule_OPEN})
-	d.joins(owner.User, group)
+	d.joinAs(owner.User, group)
 	do[*pb.RevokeResponse](d.server, owner, "Messages.Revoke", &pb.RevokeRequest{ConversationId: group, Seq: d.Send(maker, group, "abuse")})
 	seq := d.Send(maker, group, "private")
 	closeAndRemove()
@@ -65,6 +67,7 @@ func TestTribes_ModeratorsCanEnterOpenGroups(t *testing.T) {
 }
 
 func TestTribes_MemberCanDropGrantsButNotDenials(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 2)
 	owner, bob := d.people[0], d.people[1]
 	quiet := do[*pb.CreateCustomRoleResponse](d.server, owner, "Groups.CreateRole", &pb.CreateCustomRoleRequest{ConversationId: d.tribe, Name: "quiet", Allows: []pb.Right_Kind{pb.Right_DELETE_MESSAGES}, Denies: []pb.Right_Kind{pb.Right_SEND_LINKS}}).RoleId
@@ -81,6 +84,7 @@ func TestTribes_MemberCanDropGrantsButNotDenials(t *testing.T) {
 
 // A sync counts its questions, so a tribe must not add any.
 func TestTribes_MemberOfManyBusyTribesCanSync(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 25)
 	d.SetLimit("query_asks", 200)
 	reader := d.people[24]
@@ -103,9 +107,10 @@ func TestTribes_MemberOfManyBusyTribesCanSync(t *testing.T) {
 }
 
 func TestTribes_BanDeletesMessagesEverywhere(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	for range 45 {
-		d.publish(textContent("news"))
+		d.publish(pb.TextContent("news"))
 		d.Send(d.people[1], d.thread, "canary")
 		d.Send(d.people[2], d.thread, "stays")
 	}
@@ -123,6 +128,7 @@ func TestTribes_BanDeletesMessagesEverywhere(t *testing.T) {
 }
 
 func TestTribes_GroupsAndCasesAreLimited(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 12)
 	until := func(who entity.Caller, method string, req func() proto.Message) (done int) {
 		for ; done <= 60; done++ {
@@ -151,6 +157,7 @@ func TestTribes_GroupsAndCasesAreLimited(t *testing.T) {
 }
 
 func TestTribes_BanReachesGroupsAfterLeaving(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 2)
 	ann, eve := d.people[0], d.people[1]
 	group := do[*pb.CreateTribeGroupResponse](d.server, ann, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "crew"}).ConversationId
@@ -169,10 +176,11 @@ func TestTribes_BanReachesGroupsAfterLeaving(t *testing.T) {
 }
 
 func TestTribes_RepeatedBansScanThreadsOnce(t *testing.T) {
+	t.Parallel()
 	const threads = 120
 	d := newTribeFixture(t, 2)
 	for range threads {
-		d.publish(textContent("hello"))
+		d.publish(pb.TextContent("hello"))
 		d.Send(d.people[1], d.thread, "canary")
 	}
 	before := d.countTells(d.tribe)
@@ -197,6 +205,7 @@ func (s *server) countTells(conversation uint64) (n uint64) {
 }
 
 func TestTribes_BanScansMessagesOnceInSmallSteps(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	team, all := s.createGroupOfSize(2)
 	owner, early, late := all[0], all[1], s.SignUp("late")
@@ -222,6 +231,7 @@ func TestTribes_BanScansMessagesOnceInSmallSteps(t *testing.T) {
 }
 
 func TestTribes_BlockHidesLikesPinsAndAttributes(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	post := p.say("bob", tribe, "mine")
@@ -241,6 +251,7 @@ func TestTribes_BlockHidesLikesPinsAndAttributes(t *testing.T) {
 }
 
 func TestTribes_JoiningMakesNoAcquaintance(t *testing.T) {
+	t.Parallel()
 	d := newTribeFixture(t, 3)
 	ann, bob, eve := d.people[0], d.people[1], d.people[2]
 	chat := do[*pb.CreateTribeGroupResponse](d.server, ann, "Tribes.CreateGroup", &pb.CreateTribeGroupRequest{TribeId: d.tribe, Name: "chat"}).ConversationId
@@ -267,6 +278,7 @@ func TestTribes_JoiningMakesNoAcquaintance(t *testing.T) {
 }
 
 func TestTribes_AnnouncementIsHiddenFromStrangers(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("ann", "Groups.Change", `conversation_id: %d announcement: "tulips"`, tribe)

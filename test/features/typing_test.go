@@ -11,6 +11,7 @@ import (
 
 // Typing signals are limited in frequency, but the end of typing must always be shown.
 func TestTyping_OnlyIdleEndsActivity(t *testing.T) {
+	t.Parallel()
 	reg, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)
@@ -24,6 +25,7 @@ func TestTyping_OnlyIdleEndsActivity(t *testing.T) {
 }
 
 func TestTyping_HiddenFromBlockedUserInGroup(t *testing.T) {
+	t.Parallel()
 	s := newServer(t)
 	ann, bob, cid := s.SignUp("ann"), s.SignUp("bob"), s.SignUp("cid")
 	group := s.CreateGroup(ann)

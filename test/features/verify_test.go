@@ -96,6 +96,7 @@ func (r verifyFixture) drop(table byte, k entity.Key) {
 }
 
 func TestVerify_ReportsInconsistentRows(t *testing.T) {
+	t.Parallel()
 	user := func(name string) entity.Key { return entity.Key{}.U64(entity.UserNumber(1, name)) }
 	for _, c := range []struct {
 		name   string

@@ -15,6 +15,7 @@ import (
 )
 
 func TestWebhooks_GuideListsAllEvents(t *testing.T) {
+	t.Parallel()
 	reg, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)
@@ -39,6 +40,7 @@ func TestWebhooks_GuideListsAllEvents(t *testing.T) {
 
 // The back end can warn whoever stays away, and learns when they are gone. Without a webhook the id is not kept.
 func TestWebhooks_ReportIdleAccounts(t *testing.T) {
+	t.Parallel()
 	const month = 30 * 24 * time.Hour
 	for _, followed := range []bool{true, false} {
 		s, ann := newServer(t), caller(1, "annabel")
@@ -64,6 +66,7 @@ func TestWebhooks_ReportIdleAccounts(t *testing.T) {
 }
 
 func TestWebhooks_PostHasLocationAndAudience(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	want := func(when string, in, seq uint64, setting string) {
@@ -92,6 +95,7 @@ func (p *pushFixture) webhookPayload(in, seq uint64) *pb.ShowWebhookResponse {
 }
 
 func TestWebhooks_OmitQuoteWithNarrowerAudience(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	tribe, group := p.createJoinedTribe(), p.group
 	for in, readers := range map[uint64]string{tribe: "readers {kind: PUBLIC}", group: ""} {
@@ -103,6 +107,7 @@ func TestWebhooks_OmitQuoteWithNarrowerAudience(t *testing.T) {
 }
 
 func TestWebhooks_EditListsExcludedUsers(t *testing.T) {
+	t.Parallel()
 	p := newPushFixture(t)
 	chat := p.OpenDirect(caller(1, "ann"), caller(1, "bob"))
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
