@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,9 +20,10 @@ import (
 	"testing/fstest"
 )
 
-const (
-	module = "kith/"
+// module is the module path from go.mod, with a trailing slash.
+var module = strings.TrimSuffix(reflect.TypeFor[source]().PkgPath(), "actors_test")
 
+const (
 	// A function fits on a screen; a file has one subject.
 	maxFunctionLines = 70
 	maxFileLines     = 700
@@ -370,7 +372,7 @@ func repository(root fs.FS) ([]source, error) {
 	return files, err
 }
 
-func TestTheRepositoryKeepsTheArchitecture(t *testing.T) {
+func TestArchitecture_RepositoryFollowsRules(t *testing.T) {
 	files, err := repository(os.DirFS(".."))
 	if err != nil {
 		t.Fatal(err)
@@ -466,7 +468,7 @@ func TestArchitecture_DetectsViolations(t *testing.T) {
 	}
 }
 
-func TestOneCommentServesAPackage(t *testing.T) {
+func TestArchitecture_OneCommentPerPackage(t *testing.T) {
 	got := check([]source{
 		{path: "storage/a.go", text: []byte("package p\n")},
 		{path: "storage/doc.go", text: []byte("// Package p.\npackage p\n")},
@@ -484,7 +486,7 @@ func TestOneCommentServesAPackage(t *testing.T) {
 	}
 }
 
-func TestWhichFilesAreOurs(t *testing.T) {
+func TestArchitecture_SkipsForeignFiles(t *testing.T) {
 	text := &fstest.MapFile{Data: []byte("// Package p.\npackage p\n\nimport \"kith/actors/host\"\n")}
 	files, err := repository(fstest.MapFS{
 		"go.mod":                    {},

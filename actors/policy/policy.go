@@ -15,6 +15,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"runtime"
 	"slices"
 	"strconv"
@@ -256,7 +257,8 @@ func owner() string {
 	name := runtime.FuncForPC(pc).Name()
 	folder := strings.LastIndexByte(name, '/') + 1
 	name = name[:folder] + name[folder:][:strings.IndexByte(name[folder:], '.')]
-	return strings.TrimPrefix(name, "kith/")
+	module := strings.TrimSuffix(reflect.TypeFor[Policy]().PkgPath(), "actors/policy")
+	return strings.TrimPrefix(name, module)
 }
 
 func declareIn[T int | time.Duration | bool](keys *policyKeys, owner, name string, usual T, s Setting[T]) uint8 {

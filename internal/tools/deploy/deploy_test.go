@@ -96,6 +96,9 @@ func TestSystemdFindsNoFaultInTheUnit(t *testing.T) {
 	if err := os.WriteFile(unit, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
+	if _, err := exec.LookPath("systemd-analyze"); err != nil {
+		t.Skip("missing program: systemd-analyze")
+	}
 	// Most faults are only warnings, and those of the machine's own units are printed, too.
 	if out, err := exec.Command("systemd-analyze", "verify", unit).CombinedOutput(); err != nil || strings.Contains(string(out), "kith.service") {
 		t.Errorf("systemd-analyze: %v\n%s", err, out)

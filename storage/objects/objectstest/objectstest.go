@@ -135,11 +135,11 @@ var (
 
 // program builds the server, or finds it in the cache.
 var program = sync.OnceValues(func() (string, error) {
-	root, err := output(startDir, "go", "list", "-m", "-f", "{{.Dir}}", "kith")
+	root, err := output(startDir, "go", "list", "-m", "-f", "{{.Dir}}")
 	if err != nil {
 		return "", err
 	}
-	return output(root, filepath.Join(root, "scripts", "s3"))
+	return output(root, filepath.Join(root, "internal/tools/scripts/s3"))
 })
 
 func output(dir, name string, args ...string) (string, error) {
