@@ -12,7 +12,7 @@ import (
 	"kith/actors/entity"
 )
 
-func TestACachedTokenExpires(t *testing.T) {
+func TestCache_TokensExpire(t *testing.T) {
 	fx := newFixture(t)
 	c := NewCache(fx.verifier, 8)
 	token := fx.good(t)
@@ -35,7 +35,7 @@ func TestACachedTokenExpires(t *testing.T) {
 	}
 }
 
-func TestACacheForgetsTheLeastRecentToken(t *testing.T) {
+func TestCache_EvictsLeastRecent(t *testing.T) {
 	fx := newFixture(t)
 	c := NewCache(fx.verifier, 2)
 	tokens := make([]string, 3)
@@ -64,7 +64,7 @@ func TestACacheForgetsTheLeastRecentToken(t *testing.T) {
 	}
 }
 
-func TestACacheIsUsedByManyAtOnce(t *testing.T) {
+func TestCache_Concurrent(t *testing.T) {
 	fx := newFixture(t)
 	c := NewCache(fx.verifier, 4)
 	tokens := make([]string, 8)
@@ -104,7 +104,7 @@ func ringOf(t *testing.T, c *Cache) (n int) {
 	return n
 }
 
-func TestTheRingHoldsTheMostRecentTokensInOrder(t *testing.T) {
+func TestCache_RingOrder(t *testing.T) {
 	c := NewCache(nil, 5)
 	var want []byte // the most recent first
 	rng := rand.New(rand.NewPCG(1, 2))

@@ -21,7 +21,7 @@ import (
 	"kith/storage/keyfile"
 )
 
-func TestAnOwnKeyIsMadeOnceAndKeptPrivate(t *testing.T) {
+func TestOwnKey_CreatedOnceAndPrivate(t *testing.T) {
 	path := OwnKeyPath(t.TempDir(), "demo")
 	var all sync.WaitGroup
 	for range 4 { // Like a server and three commands that start at the same time.
@@ -52,7 +52,7 @@ func TestAnOwnKeyIsMadeOnceAndKeptPrivate(t *testing.T) {
 	}
 }
 
-func TestTwoOwnKeysDiffer(t *testing.T) {
+func TestOwnKey_IsRandom(t *testing.T) {
 	data := t.TempDir()
 	var keys []ed25519.PrivateKey
 	for _, tenant := range []string{"alpha", "beta"} {
@@ -67,7 +67,7 @@ func TestTwoOwnKeysDiffer(t *testing.T) {
 	}
 }
 
-func TestASecretThatOthersCanReadIsRefused(t *testing.T) {
+func TestKeyFile_RejectsReadableSecret(t *testing.T) {
 	path := OwnKeyPath(t.TempDir(), "demo")
 	must(t, MakeOwnKey(path))
 	secret := filepath.Join(t.TempDir(), "secret")
@@ -92,7 +92,7 @@ func wantError(t *testing.T, what string, err error, want string) {
 	}
 }
 
-func TestKeyFilesThatAreNotKeysAreRefused(t *testing.T) {
+func TestKeyFile_RejectsInvalid(t *testing.T) {
 	dir := t.TempDir()
 	put := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -150,7 +150,7 @@ func jwksOf(t testing.TB, fx *fixture) []byte {
 	return text
 }
 
-func TestAKeySetVerifiesTokensByTheirKeyID(t *testing.T) {
+func TestJWKS_SelectsByKeyID(t *testing.T) {
 	fx := newFixture(t)
 	path := filepath.Join(t.TempDir(), "jwks.json")
 	must(t, os.WriteFile(path, jwksOf(t, fx), 0o644))
@@ -200,7 +200,7 @@ var badKeySets = map[string]string{
 
 func zeros(n int) string { return b64(make([]byte, n)) }
 
-func TestBadKeySetsAreRefused(t *testing.T) {
+func TestJWKS_RejectsInvalid(t *testing.T) {
 	for text, want := range badKeySets {
 		_, err := ParseJWKS([]byte(text))
 		wantError(t, text, err, want)
@@ -226,7 +226,7 @@ func FuzzJWKS(f *testing.F) {
 	})
 }
 
-func TestMintMakesWhatVerifyAccepts(t *testing.T) {
+func TestMint_RoundTrip(t *testing.T) {
 	fx := newFixture(t)
 	c := Claims{User: "ann", Tenant: "alpha", Device: "phone", Audience: "kith", IssuedAt: start.Unix(), Expires: start.Unix() + 60}
 	token, err := Mint(fx.alpha, c)

@@ -20,7 +20,7 @@ func (fx *fixture) alphaWith(keys ...int) Tenant {
 	return t
 }
 
-func TestRemovedKeysAreNotAccepted(t *testing.T) {
+func TestReplace_RevokesRemovedKeys(t *testing.T) {
 	fx := newFixture(t)
 	c := NewCache(fx.verifier, 8)
 	whole, less, least := fx.alphaWith(0, 1, 2), fx.alphaWith(0, 2), fx.alphaWith(2)
@@ -78,7 +78,7 @@ func TestRemovedKeysAreNotAccepted(t *testing.T) {
 	}
 }
 
-func TestInvalidKeysDoNotReplaceTheOldOnes(t *testing.T) {
+func TestReplace_KeepsOldKeysOnError(t *testing.T) {
 	fx := newFixture(t)
 	token := fx.good(t)
 	beta := (*fx.verifier.tenants.Load())[1]

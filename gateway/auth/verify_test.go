@@ -118,7 +118,7 @@ func (fx *fixture) good(t testing.TB, changes ...any) string {
 }
 
 // If only the year is known, the person counts as being as young as possible.
-func TestATokenCanHaveABirthDate(t *testing.T) {
+func TestVerify_BirthDate(t *testing.T) {
 	fx := newFixture(t)
 	c := NewCache(fx.verifier, 8)
 	for date, want := range map[any]uint32{nil: 0, "": 0, "2001-05-31": 20010531, "2001": 20011231, "0000-05-31": 0, "0000": 0} {
@@ -136,7 +136,7 @@ func TestATokenCanHaveABirthDate(t *testing.T) {
 	}
 }
 
-func TestATokenCanHaveAVerifiedPhoneNumber(t *testing.T) {
+func TestVerify_PhoneNumber(t *testing.T) {
 	fx := newFixture(t)
 	c := NewCache(fx.verifier, 8)
 	for _, test := range []struct {
@@ -165,7 +165,7 @@ func TestATokenCanHaveAVerifiedPhoneNumber(t *testing.T) {
 	}
 }
 
-func TestTokensOfEachAlgorithmAreAccepted(t *testing.T) {
+func TestVerify_AllAlgorithms(t *testing.T) {
 	fx := newFixture(t)
 	beta := claims("tenant", "beta")
 	for name, token := range map[string]string{
@@ -200,7 +200,7 @@ func TestTokensOfEachAlgorithmAreAccepted(t *testing.T) {
 
 // If the server's clock may be behind, valid tokens must still be accepted, and expired
 // ones must stay expired.
-func TestTokensAreValidIfTheClockMayBeBehind(t *testing.T) {
+func TestVerify_UncertainClock(t *testing.T) {
 	fx := newFixture(t)
 	fx.verifier.Latest = func() time.Time { return start.AddDate(0, 1, 0) }
 	today := start.AddDate(0, 1, 0)
@@ -219,7 +219,7 @@ func TestTokensAreValidIfTheClockMayBeBehind(t *testing.T) {
 	}
 }
 
-func TestTheTenantOfATokenIsTheOneWhoseKeySignedIt(t *testing.T) {
+func TestVerify_TenantMustMatchKey(t *testing.T) {
 	fx := newFixture(t)
 	token := sign(t, jwt.SigningMethodEdDSA, fx.beta, claims("tenant", "beta"))
 	caller, _, err := fx.verifier.Verify(token)
@@ -236,7 +236,7 @@ func TestTheTenantOfATokenIsTheOneWhoseKeySignedIt(t *testing.T) {
 	}
 }
 
-func TestATokenMayLeaveOutTheOnlyTenant(t *testing.T) {
+func TestVerify_DefaultsToOnlyTenant(t *testing.T) {
 	fx := newFixture(t)
 	v, err := NewVerifier([]Tenant{{Name: "alpha", Number: 7, Keys: []Key{OwnKey(fx.alpha)}, Policy: &fx.policy}},
 		func() time.Time { return fx.now })
@@ -247,7 +247,7 @@ func TestATokenMayLeaveOutTheOnlyTenant(t *testing.T) {
 	}
 }
 
-func TestExpiredTokensHaveTheirOwnError(t *testing.T) {
+func TestVerify_Expired(t *testing.T) {
 	fx := newFixture(t)
 	token := fx.good(t)
 	fx.now = start.Add(time.Hour + entity.TokenLeeway.Of(&fx.policy) - time.Second)
@@ -385,7 +385,7 @@ func badTokens(t testing.TB, fx *fixture) map[string]string {
 	return bad
 }
 
-func TestBadTokensAreRefusedWithASentence(t *testing.T) {
+func TestVerify_InvalidTokens(t *testing.T) {
 	fx := newFixture(t)
 	bad := badTokens(t, fx)
 	if len(bad) < 50 {
@@ -420,7 +420,7 @@ func TestBadTokensAreRefusedWithASentence(t *testing.T) {
 	}
 }
 
-func TestErrorsSayWhatIsWrong(t *testing.T) {
+func TestVerify_ErrorMessages(t *testing.T) {
 	fx := newFixture(t)
 	bad := badTokens(t, fx)
 	for name, want := range map[string]string{
@@ -445,7 +445,7 @@ func TestErrorsSayWhatIsWrong(t *testing.T) {
 	}
 }
 
-func TestAmbiguousOrUnusableKeysAreRefused(t *testing.T) {
+func TestNewVerifier_RejectsInvalidKeys(t *testing.T) {
 	fx := newFixture(t)
 	own, named := OwnKey(fx.alpha), OwnKey(fx.named)
 	named.ID = "k"

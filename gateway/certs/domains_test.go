@@ -16,7 +16,7 @@ const nowhere = "https://127.0.0.1:1/directory"
 
 // A health check accepts any certificate. It must succeed while the server waits for its
 // first one.
-func TestAServerIsReachableBeforeItsFirstCertificate(t *testing.T) {
+func TestDomains_ReachableBeforeFirstCertificate(t *testing.T) {
 	log := &logBuffer{}
 	s, err := certs.New(certs.Config{Domains: []string{"a.example"}, ACMEDirectory: nowhere}, certs.Deps{Dir: t.TempDir(), Log: log.logger()})
 	must(t, err)
@@ -37,7 +37,7 @@ func TestAServerIsReachableBeforeItsFirstCertificate(t *testing.T) {
 }
 
 // A stored certificate is used from the start, unless it is for another domain or unreadable.
-func TestAStoredCertificateIsUsedAfterARestart(t *testing.T) {
+func TestDomains_ReuseCertificateAfterRestart(t *testing.T) {
 	dir, log := t.TempDir(), &logBuffer{}
 	kept := filepath.Join(dir, "127.0.0.1:1")
 	must(t, os.Mkdir(kept, 0o700))
@@ -61,7 +61,7 @@ func TestAStoredCertificateIsUsedAfterARestart(t *testing.T) {
 
 // When the configuration changes from files to domains, the certificate from the files stays
 // in use until the first one is issued; and the other way round.
-func TestTheOldCertificateStaysInUseWhenItsSourceChanges(t *testing.T) {
+func TestDomains_KeepCertificateWhenSourceChanges(t *testing.T) {
 	files := newFiles(t)
 	goodPair(t, "a.example").write(t, files)
 	s, err := certs.New(files, certs.Deps{Dir: t.TempDir()})

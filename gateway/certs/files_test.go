@@ -16,7 +16,7 @@ import (
 
 // A new certificate in the files is used without a restart. An invalid one is not, and
 // the log says why.
-func TestFilesThatChangeAreReadAgain(t *testing.T) {
+func TestFiles_ReloadOnChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		files, log := newFiles(t), &logBuffer{}
 		goodPair(t, "first.example").write(t, files)
@@ -71,7 +71,7 @@ func TestFilesThatChangeAreReadAgain(t *testing.T) {
 
 // Files that are still being written are not read yet, so that no error about half a
 // file is logged.
-func TestFilesThatAreBeingWrittenAreNotRead(t *testing.T) {
+func TestFiles_IgnorePartialWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		files, log := newFiles(t), &logBuffer{}
 		goodPair(t, "first.example").write(t, files)
@@ -94,7 +94,7 @@ func TestFilesThatAreBeingWrittenAreNotRead(t *testing.T) {
 }
 
 // After a restart with an expired certificate the server still runs, as it did before.
-func TestAnExpiredCertificateIsUsedIfThereIsNoOther(t *testing.T) {
+func TestFiles_UseExpiredAsLastResort(t *testing.T) {
 	files, log, metrics := newFiles(t), &logBuffer{}, prometheus.NewRegistry()
 	ended := time.Now().Add(-time.Minute).Truncate(time.Second)
 	newPair(t, "first.example", newKey(t), ended).write(t, files)
@@ -122,7 +122,7 @@ func TestAnExpiredCertificateIsUsedIfThereIsNoOther(t *testing.T) {
 	}
 }
 
-func TestACertificateThatExpiresSoonIsAWarning(t *testing.T) {
+func TestFiles_WarnBeforeExpiry(t *testing.T) {
 	for days, want := range map[int]bool{90: false, 15: false, 13: true} {
 		files := newFiles(t)
 		newPair(t, "chat.example.com", newKey(t), time.Now().Add(time.Duration(days)*24*time.Hour), func(c *x509.Certificate) {
@@ -138,7 +138,7 @@ func TestACertificateThatExpiresSoonIsAWarning(t *testing.T) {
 
 // Certbot writes cert.pem, which lacks the issuer's certificate, next to fullchain.pem.
 // Browsers accept the wrong file, but apps do not.
-func TestACertificateWithoutItsIssuerIsAWarning(t *testing.T) {
+func TestFiles_WarnOfMissingIssuer(t *testing.T) {
 	files, log := newFiles(t), &logBuffer{}
 	newPair(t, "chat.example.com", newKey(t), time.Now().Add(time.Hour), func(c *x509.Certificate) {
 		c.IssuingCertificateURL = []string{"http://ca.example/issuer"}
@@ -155,7 +155,7 @@ func TestACertificateWithoutItsIssuerIsAWarning(t *testing.T) {
 
 // Reload reads other files at once, and reads them again later if they do not exist
 // yet.
-func TestAReloadTakesOtherFiles(t *testing.T) {
+func TestFiles_ReloadNewPaths(t *testing.T) {
 	files, other := newFiles(t), newFiles(t)
 	goodPair(t, "first.example").write(t, files)
 	s, err := certs.New(files, certs.Deps{})

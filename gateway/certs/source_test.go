@@ -51,7 +51,7 @@ func handshake(addr net.Addr, client *tls.Config) (tls.ConnectionState, error) {
 	return c.ConnectionState(), err
 }
 
-func TestEveryKindOfKeyIsServed(t *testing.T) {
+func TestSource_AllKeyTypes(t *testing.T) {
 	_, ed, err := ed25519.GenerateKey(rand.Reader)
 	must(t, err)
 	rsaKey, err := rsa.GenerateKey(rand.Reader, 2048)
@@ -72,7 +72,7 @@ func TestEveryKindOfKeyIsServed(t *testing.T) {
 	}
 }
 
-func TestOldWaysToEncryptAreRefused(t *testing.T) {
+func TestSource_RejectsLegacyTLS(t *testing.T) {
 	files := newFiles(t)
 	goodPair(t, "chat.example.com").write(t, files)
 	s, err := certs.New(files, certs.Deps{})
@@ -93,7 +93,7 @@ func TestOldWaysToEncryptAreRefused(t *testing.T) {
 
 // After an interruption thousands of clients reconnect at once. A session ticket saves
 // most of the cost of a handshake.
-func TestTicketsOutliveACertificate(t *testing.T) {
+func TestSource_TicketsOutliveCertificate(t *testing.T) {
 	files := newFiles(t)
 	goodPair(t, "chat.example.com").write(t, files)
 	s, err := certs.New(files, certs.Deps{})
@@ -111,7 +111,7 @@ func TestTicketsOutliveACertificate(t *testing.T) {
 	}
 }
 
-func TestWithoutACertificateThereIsNoTLS(t *testing.T) {
+func TestSource_NoTLSWithoutCertificate(t *testing.T) {
 	s, err := certs.New(certs.Config{}, certs.Deps{})
 	must(t, err)
 	s.Run(t.Context()) // It has nothing to do.
@@ -120,7 +120,7 @@ func TestWithoutACertificateThereIsNoTLS(t *testing.T) {
 	}
 }
 
-func TestInvalidConfigurationsAreRefused(t *testing.T) {
+func TestConfig_Invalid(t *testing.T) {
 	for _, c := range []struct {
 		config certs.Config
 		want   string // empty: the configuration is valid

@@ -98,7 +98,7 @@ func send(t *testing.T, conn net.Conn, b []byte) {
 	}
 }
 
-func TestRepliesMayComeInPiecesAndOutOfOrder(t *testing.T) {
+func TestStream_SplitAndReorderedReplies(t *testing.T) {
 	big := bytes.Repeat([]byte{8}, 300<<10)
 	url := server(t, func(conn net.Conn) {
 		if c := command(t, conn); c.Connect.GetToken() != "ann" || c.Connect.GetName() != "kith" {
@@ -141,7 +141,7 @@ func TestRepliesMayComeInPiecesAndOutOfOrder(t *testing.T) {
 	}
 }
 
-func TestTheClientDisconnectsWhenTheServerViolatesTheProtocol(t *testing.T) {
+func TestStream_DisconnectsOnProtocolError(t *testing.T) {
 	for name, bad := range map[string][]byte{
 		"a frame beyond the limit": binary.AppendUvarint(nil, maxFrameBytes+1),
 		"an overlong length":       {0x80, 0},
@@ -185,7 +185,7 @@ func TestTheClientDisconnectsWhenTheServerViolatesTheProtocol(t *testing.T) {
 	}
 }
 
-func TestDialEndsWithItsContext(t *testing.T) {
+func TestDial_EndsWithContext(t *testing.T) {
 	connecting := make(chan struct{})
 	url := server(t, func(conn net.Conn) {
 		command(t, conn)
@@ -202,7 +202,7 @@ func TestDialEndsWithItsContext(t *testing.T) {
 }
 
 // After an *Error the caller may rely on the server having done nothing.
-func TestAnUnknownOutcomeIsNotAnError(t *testing.T) {
+func TestCall_UnknownOutcomeIsNotARefusal(t *testing.T) {
 	for code, refused := range map[entity.Code]bool{entity.Overloaded: true, entity.Unknown: false} {
 		var e *Error
 		if err := refusalOf(code.Wire(), "a sentence", true); errors.As(err, &e) != refused || !strings.Contains(err.Error(), "a sentence") {

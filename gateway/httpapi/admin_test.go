@@ -115,7 +115,7 @@ func operate(t *testing.T, verb, url, body string, headers ...string) (int, stri
 	return resp.StatusCode, strings.TrimSpace(string(text))
 }
 
-func TestWhatOperatorsMayDo(t *testing.T) {
+func TestAdmin_Actions(t *testing.T) {
 	url := startInternal(t, &syncBuffer{})
 	for _, c := range []struct {
 		verb, path, body string

@@ -30,7 +30,7 @@ func (fx *fixture) issued(tb testing.TB, method, body string, ago time.Duration)
 
 // A cached registration is valid for tokens that are not older than the oldest accepted
 // one, until a device of the user is signed out.
-func TestADeviceIsRegisteredAgain(t *testing.T) {
+func TestRegistration_IsRepeated(t *testing.T) {
 	fx := start(t, nil)
 	for n, c := range []struct {
 		ago     time.Duration
@@ -60,7 +60,7 @@ func TestADeviceIsRegisteredAgain(t *testing.T) {
 	}
 }
 
-func TestADeviceIsRegisteredAgainIfItsTokenHasGotADateOfBirth(t *testing.T) {
+func TestRegistration_RepeatedForNewBirthDate(t *testing.T) {
 	fx := start(t, nil)
 	do(t, fx.request(t, "Messages.Send", hello))
 	now := time.Now().Unix()
@@ -78,7 +78,7 @@ func TestADeviceIsRegisteredAgainIfItsTokenHasGotADateOfBirth(t *testing.T) {
 }
 
 // What a tenant requires can depend on the time.
-func TestADeviceIsRegisteredAgainAfterAnHour(t *testing.T) {
+func TestRegistration_ExpiresAfterHour(t *testing.T) {
 	fx := start(t, nil)
 	for want, wait := range []time.Duration{0, 59 * time.Minute, 2 * time.Minute} {
 		fx.mu.Lock()
@@ -93,7 +93,7 @@ func TestADeviceIsRegisteredAgainAfterAnHour(t *testing.T) {
 
 // If the device is signed out during a call, it gets the result of a command, but not that of a
 // query.
-func TestADeviceSignedOutDuringAQueryGetsNoResult(t *testing.T) {
+func TestSignOut_DuringQueryHidesResult(t *testing.T) {
 	for _, code := range []entity.Code{entity.Unauthorized, entity.Expired} {
 		fx := start(t, nil)
 		out := &refusingSubmitter{fakeNode: fx.node}
@@ -115,7 +115,7 @@ func TestADeviceSignedOutDuringAQueryGetsNoResult(t *testing.T) {
 
 // Somebody who does not meet a requirement can only find out what it is, meet it, and use their
 // rights.
-func TestARestrictedUserCanCallFewMethods(t *testing.T) {
+func TestAuth_RestrictedUserHasFewMethods(t *testing.T) {
 	fx := start(t, nil)
 	born := &refusingSubmitter{fakeNode: fx.node}
 	born.refuse.Store(entity.Errorf(entity.Restricted, "say when you were born"))
@@ -136,7 +136,7 @@ func TestARestrictedUserCanCallFewMethods(t *testing.T) {
 }
 
 // A thief sends requests all the time, and a user has one limit for all devices.
-func TestAThiefCanAlwaysBeSignedOut(t *testing.T) {
+func TestSignOut_WorksWhenRateLimited(t *testing.T) {
 	fx := start(t, nil)
 	fx.mu.Lock()
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 30)
@@ -165,7 +165,7 @@ func TestAThiefCanAlwaysBeSignedOut(t *testing.T) {
 }
 
 // The phone has signed in again, and a thief has its old token.
-func TestADeadTokenDoesNotUseUpTheLimitOfItsUser(t *testing.T) {
+func TestRateLimit_RevokedTokenHasOwnBucket(t *testing.T) {
 	fx := start(t, nil)
 	fx.mu.Lock()
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 30)

@@ -11,7 +11,7 @@ import (
 )
 
 // Whoever has the address of a calendar must not use up the requests of its owner, who could then not even close it.
-func TestTheCalendarsOfAPersonShareARequestLimitOfTheirOwn(t *testing.T) {
+func TestCalendars_ShareSeparateRateLimit(t *testing.T) {
 	fx := start(t, nil)
 	fx.mu.Lock()
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)

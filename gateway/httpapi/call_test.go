@@ -21,7 +21,7 @@ import (
 
 const hello = `{"conversation_id":5,"request_id":"r1","content":{"text":{"text":"hello"}}}`
 
-func TestACallInJSON(t *testing.T) {
+func TestCall_JSON(t *testing.T) {
 	fx := start(t, nil)
 	resp, body := do(t, fx.request(t, "Messages.Send", hello))
 	if resp.StatusCode != http.StatusOK || resp.Header.Get("Content-Type") != "application/json" {
@@ -42,7 +42,7 @@ func TestACallInJSON(t *testing.T) {
 	}
 }
 
-func TestACallInProtobuf(t *testing.T) {
+func TestCall_Protobuf(t *testing.T) {
 	fx := start(t, nil)
 	req, err := proto.Marshal(&pb.SendRequest{ConversationId: 5, RequestId: "r1"})
 	if err != nil {
@@ -62,7 +62,7 @@ func TestACallInProtobuf(t *testing.T) {
 	}
 }
 
-func TestTheClientChoosesTheTypeOfTheResponse(t *testing.T) {
+func TestCall_NegotiatesResponseType(t *testing.T) {
 	fx := start(t, nil)
 	r := fx.request(t, "Messages.Send", hello)
 	r.Header.Set("Accept", "application/protobuf")
@@ -73,7 +73,7 @@ func TestTheClientChoosesTheTypeOfTheResponse(t *testing.T) {
 	}
 }
 
-func TestAnEmptyBodyIsAnEmptyRequest(t *testing.T) {
+func TestCall_EmptyBody(t *testing.T) {
 	fx := start(t, nil)
 	r := fx.request(t, "Messages.History", "")
 	r.Header.Del("Content-Type")
@@ -85,7 +85,7 @@ func TestAnEmptyBodyIsAnEmptyRequest(t *testing.T) {
 	}
 }
 
-func TestEveryCodeHasItsStatus(t *testing.T) {
+func TestCall_MapsCodesToStatuses(t *testing.T) {
 	fx := start(t, nil)
 	for code := entity.Internal; code <= entity.Unknown; code++ {
 		fx.node.answers(refusing(entity.Errorf(code, "a sentence about %v", code)))
@@ -104,7 +104,7 @@ func TestEveryCodeHasItsStatus(t *testing.T) {
 	}
 }
 
-func TestWrongUseOfHTTP(t *testing.T) {
+func TestCall_InvalidHTTP(t *testing.T) {
 	fx := start(t, nil)
 	cases := []struct {
 		name   string
@@ -170,7 +170,7 @@ func body(s string) func(*http.Request) {
 	}
 }
 
-func TestInternalMethodsAreHidden(t *testing.T) {
+func TestCall_HidesInternalMethods(t *testing.T) {
 	fx := start(t, nil)
 	_, none := do(t, fx.request(t, "Devices.Disconnect", "{}"))
 	_, internal := do(t, fx.request(t, "Devices.Connect", "{}"))
@@ -187,7 +187,7 @@ func TestInternalMethodsAreHidden(t *testing.T) {
 	}
 }
 
-func TestIdempotencyKey(t *testing.T) {
+func TestCall_IdempotencyKey(t *testing.T) {
 	const without = `{"conversation_id":5}`
 	cases := []struct {
 		name, method, body, key string
@@ -223,7 +223,7 @@ func TestIdempotencyKey(t *testing.T) {
 	}
 }
 
-func TestAUserIsRegisteredOnce(t *testing.T) {
+func TestRegistration_IsCached(t *testing.T) {
 	fx := start(t, nil)
 	for range 3 {
 		do(t, fx.request(t, "Messages.Send", hello))
@@ -265,7 +265,7 @@ func (s *refusingSubmitter) Submit(c *entity.Call, done func(entity.Result)) {
 	}
 }
 
-func TestARefusedRegistrationIsReturnedAndNotCached(t *testing.T) {
+func TestRegistration_RefusalIsNotCached(t *testing.T) {
 	fx := start(t, nil)
 	s := &refusingSubmitter{fakeNode: fx.node}
 	s.refuse.Store(entity.Errorf(entity.Denied, "new devices are not accepted"))
@@ -285,7 +285,7 @@ func TestARefusedRegistrationIsReturnedAndNotCached(t *testing.T) {
 	}
 }
 
-func TestATimeoutMeansAnUnknownOutcome(t *testing.T) {
+func TestCall_TimeoutIsUnknownOutcome(t *testing.T) {
 	fx := start(t, func(c *Config) { c.CallTimeout = 20 * time.Millisecond })
 	late := make(chan func(entity.Result), 1)
 	fx.node.answers(func(_ *entity.Call, done func(entity.Result)) { late <- done })
@@ -304,7 +304,7 @@ func TestATimeoutMeansAnUnknownOutcome(t *testing.T) {
 	}
 }
 
-func TestAPanicFailsOnlyItsRequest(t *testing.T) {
+func TestPanic_FailsOneRequest(t *testing.T) {
 	fx := start(t, nil)
 	panics := map[string]func(*entity.Call, func(entity.Result)){
 		"in the submitter": func(*entity.Call, func(entity.Result)) { panic("cannot send hello") },
@@ -334,7 +334,7 @@ func TestAPanicFailsOnlyItsRequest(t *testing.T) {
 }
 
 // Code around the handlers may panic too, which would end the process.
-func TestAPanicAroundTheHandlersEndsOnlyItsConnection(t *testing.T) {
+func TestPanic_OutsideHandlerClosesOneConnection(t *testing.T) {
 	fx := prepare(t, nil)
 	fx.server.notFound = nil // The code that counts and logs requests uses it.
 	for name, serve := range map[string]func(*fasthttp.RequestCtx){
@@ -353,7 +353,7 @@ func TestAPanicAroundTheHandlersEndsOnlyItsConnection(t *testing.T) {
 	}
 }
 
-func TestRequestsAreCounted(t *testing.T) {
+func TestMetrics_CountRequests(t *testing.T) {
 	fx := start(t, nil)
 	do(t, fx.request(t, "Messages.Send", hello))
 	do(t, fx.request(t, "Messages.Send", "{"))
@@ -372,7 +372,7 @@ func TestRequestsAreCounted(t *testing.T) {
 
 // A client may close its side of the stream and wait for the response. For the server
 // this looks the same as a client that has disconnected.
-func TestAHalfClosedConnectionGetsItsResponse(t *testing.T) {
+func TestCall_HalfClosedConnectionGetsResponse(t *testing.T) {
 	fx := start(t, nil)
 	closed := make(chan struct{})
 	calls := make(chan *entity.Call, 1)

@@ -40,7 +40,7 @@ func (u *consoleUser) opens(link ConsoleLink, fields ...string) *consoleUser {
 	return u
 }
 
-func TestAConsoleLinkSignsInOneBrowserOnThisMachine(t *testing.T) {
+func TestConsole_LinkSignsInOneLocalBrowser(t *testing.T) {
 	now := time.Now()
 	ps := &consoleSessions{now: func() time.Time { return now }}
 	link := func() ConsoleLink {

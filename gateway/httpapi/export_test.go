@@ -47,7 +47,7 @@ func (fx *fixture) export(t *testing.T, user string) *http.Response {
 }
 
 // A client must never take a part of the file for the whole.
-func TestADownloadIsWholeOrBroken(t *testing.T) {
+func TestExport_CompletesOrFailsVisibly(t *testing.T) {
 	fx := start(t, nil)
 	for _, stopped := range []error{nil, errors.New("it was stopped")} {
 		fx.copies.write = func(to io.Writer, _ entity.Caller, _ func() error) error {
@@ -64,7 +64,7 @@ func TestADownloadIsWholeOrBroken(t *testing.T) {
 	}
 }
 
-func TestFewDownloadAtTheSameTime(t *testing.T) {
+func TestExport_LimitsConcurrency(t *testing.T) {
 	fx := start(t, nil)
 	end := make(chan struct{})
 	fx.copies.write = func(io.Writer, entity.Caller, func() error) error {
@@ -94,7 +94,7 @@ func TestFewDownloadAtTheSameTime(t *testing.T) {
 	}
 }
 
-func TestADownloadNeedsPermission(t *testing.T) {
+func TestExport_NeedsPermission(t *testing.T) {
 	fx := start(t, nil)
 	fx.copies.permit = func() error { return entity.Errorf(entity.Conflict, "not yet") }
 	for range 2 { // The first one has ended.
@@ -106,7 +106,7 @@ func TestADownloadNeedsPermission(t *testing.T) {
 }
 
 // Whoever holds a stolen phone gets no more of the copy once that phone is signed out.
-func TestADownloadEndsWhenTheDeviceIsSignedOut(t *testing.T) {
+func TestExport_EndsOnSignOut(t *testing.T) {
 	fx := start(t, nil)
 	out := &refusingSubmitter{fakeNode: fx.node}
 	fx.copies.write = func(_ io.Writer, _ entity.Caller, allowed func() error) error {
@@ -126,7 +126,7 @@ func TestADownloadEndsWhenTheDeviceIsSignedOut(t *testing.T) {
 	}
 }
 
-func TestOneTenantCannotTakeAllDownloads(t *testing.T) {
+func TestExport_ReservesSlotPerTenant(t *testing.T) {
 	var e exports
 	now := time.Now()
 	for i := range uint64(maxExports) {
@@ -138,7 +138,7 @@ func TestOneTenantCannotTakeAllDownloads(t *testing.T) {
 }
 
 // Each of them stalls until the server gives up, and begins again at once.
-func TestWhoDownloadsAgainAndAgainLeavesRoomForOthers(t *testing.T) {
+func TestExport_RepeatsLeaveCapacity(t *testing.T) {
 	var e exports
 	now := time.Now()
 	for range 2 {
@@ -160,7 +160,7 @@ func TestWhoDownloadsAgainAndAgainLeavesRoomForOthers(t *testing.T) {
 }
 
 // They read just fast enough for minExportRate, and their copies are large.
-func TestASlowDownloadGivesWayToSomebodyWhoWaits(t *testing.T) {
+func TestExport_EvictsSlowDownload(t *testing.T) {
 	fx := start(t, nil)
 	fx.copies.write = func(to io.Writer, who entity.Caller, _ func() error) (err error) {
 		for err == nil && who.User != "ann" {
@@ -202,7 +202,7 @@ func TestASlowDownloadGivesWayToSomebodyWhoWaits(t *testing.T) {
 	}
 }
 
-func TestWhoHasGivenWayStopsNobody(t *testing.T) {
+func TestExport_EvictedDownloadStopsNoOther(t *testing.T) {
 	var e exports
 	now := time.Now()
 	for i := range uint64(maxExports + 1) {

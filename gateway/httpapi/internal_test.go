@@ -69,7 +69,7 @@ func ask(tb testing.TB, method, url string) (*http.Response, string) {
 	return resp, string(body)
 }
 
-func TestTheInternalPages(t *testing.T) {
+func TestInternal_Pages(t *testing.T) {
 	url := startInternal(t, &syncBuffer{})
 	cases := []struct {
 		method, path string
@@ -98,7 +98,7 @@ func TestTheInternalPages(t *testing.T) {
 	}
 }
 
-func TestReadyMeansThatEveryCheckPasses(t *testing.T) {
+func TestInternal_ReadyNeedsAllChecks(t *testing.T) {
 	var full atomic.Bool
 	url := startInternal(t, &syncBuffer{},
 		Check{Name: "serving", Ready: func() error { return nil }},
@@ -129,7 +129,7 @@ func TestReadyMeansThatEveryCheckPasses(t *testing.T) {
 	}
 }
 
-func TestACheckThatPanics(t *testing.T) {
+func TestInternal_CheckPanics(t *testing.T) {
 	log := &syncBuffer{}
 	url := startInternal(t, log, Check{Name: "broken", Ready: func() error { panic("secret") }})
 	resp, body := ask(t, "GET", url+"/readyz")

@@ -71,7 +71,7 @@ func memoryInUse() int {
 // the data that it has sent.
 const maxConnMemory = 32 << 10
 
-func TestMemoryOfAConnectionIsBoundedByWhatItSent(t *testing.T) {
+func TestMemory_BoundedByReceivedBytes(t *testing.T) {
 	const conns = 200
 	const head = "POST /v1/Messages.Send HTTP/1.1\r\nHost: x\r\n"
 	large := hello + strings.Repeat(" ", 65_000-len(hello)) // The test's node stores its requests.
@@ -112,7 +112,7 @@ func TestMemoryOfAConnectionIsBoundedByWhatItSent(t *testing.T) {
 	}
 }
 
-func TestResponsesThatNobodyReadsHaveOneBoundTogether(t *testing.T) {
+func TestMemory_UnreadResponsesShareLimit(t *testing.T) {
 	const conns, each = 40, 8 << 20 // More than the kernel takes.
 	fx := start(t, nil)
 	long := &pb.HistoryResponse{}
@@ -140,7 +140,7 @@ func TestResponsesThatNobodyReadsHaveOneBoundTogether(t *testing.T) {
 	}
 }
 
-func TestBodiesThatNeverEndHaveOneBoundTogether(t *testing.T) {
+func TestMemory_IncompleteBodiesShareLimit(t *testing.T) {
 	const conns = 2 * maxBacklog / maxAIRequestBytes
 	fx := prepare(t, func(c *Config) { c.MaxConnsPerIP = 2 * conns })
 	fx.server.routes[methodPath+"Messages.Send"].ai = true // These have the largest bodies.
@@ -161,7 +161,7 @@ func TestBodiesThatNeverEndHaveOneBoundTogether(t *testing.T) {
 	}
 }
 
-func TestABodyWithoutATokenIsSmall(t *testing.T) {
+func TestBody_SmallWithoutToken(t *testing.T) {
 	fx := start(t, nil)
 	for _, announced := range []int64{20_000, -1} {
 		r := fx.request(t, "SignIn.Finish", strings.Repeat("x", 20_000))
@@ -171,7 +171,7 @@ func TestABodyWithoutATokenIsSmall(t *testing.T) {
 	}
 }
 
-func TestABodyTakesNoMoreMemoryThanItsLimit(t *testing.T) {
+func TestMemory_BodyStaysWithinLimit(t *testing.T) {
 	fx, size := prepare(t, nil), make(chan int, 1)
 	fx.server.routes[methodPath+"Messages.Send"].serve = fx.server.withBody(func(x *exchange) *problem {
 		size <- cap(x.body)

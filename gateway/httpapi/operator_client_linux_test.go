@@ -15,7 +15,7 @@ import (
 )
 
 // While the server is down, every account of the machine can listen at its port.
-func TestWhoeverListensAtThePortLearnsNothingAndIsNotBelieved(t *testing.T) {
+func TestOperatorClient_DoesNotTrustPort(t *testing.T) {
 	sockets := []string{""}
 	if os.Getuid() == 0 {
 		sockets = append(sockets, socketOfNobody(t))
@@ -66,7 +66,7 @@ func socketOfNobody(t *testing.T) string {
 	return path
 }
 
-func TestAPortCannotSendCommandsToAnotherServer(t *testing.T) {
+func TestOperatorClient_CannotBeRedirected(t *testing.T) {
 	server := serveInternal(t, InternalDeps{Log: slog.New(slog.DiscardHandler)})
 	socket, err := socketAt(t.Context(), strings.TrimPrefix(server, "http://"))
 	if err != nil {

@@ -44,7 +44,7 @@ func internalRequest(t *testing.T, verb, url string, headers ...string) *http.Re
 	return r
 }
 
-func TestOperatorPagesNeedTheSocketOrAToken(t *testing.T) {
+func TestOperator_NeedsSocketOrToken(t *testing.T) {
 	file, token := filepath.Join(t.TempDir(), "token"), strings.Repeat("t", 32)
 	if err := os.WriteFile(file, []byte(token+"\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func TestOperatorPagesNeedTheSocketOrAToken(t *testing.T) {
 
 // A web page in the operator's browser can reach the TCP address, and through a tunnel
 // also the socket. All of its requests must be refused.
-func TestWebPagesAreRefused(t *testing.T) {
+func TestOperator_RejectsCrossSiteRequests(t *testing.T) {
 	url := serveInternal(t, InternalDeps{Log: slog.New(slog.DiscardHandler), Names: []string{"Kith"}})
 	for _, p := range internalPages {
 		for _, c := range []struct {
@@ -103,7 +103,7 @@ func TestWebPagesAreRefused(t *testing.T) {
 	}
 }
 
-func TestTheSocketIsForItsUser(t *testing.T) {
+func TestOperator_SocketChecksUser(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root can send requests as another user")
 	}
@@ -133,7 +133,7 @@ func TestTheSocketIsForItsUser(t *testing.T) {
 	}
 }
 
-func TestAStaleSocketIsReplaced(t *testing.T) {
+func TestOperator_ReplacesStaleSocket(t *testing.T) {
 	// Longer than the address of a socket may be.
 	dir := filepath.Join(t.TempDir(), strings.Repeat("d", 120))
 	if err := os.Mkdir(dir, 0o700); err != nil {

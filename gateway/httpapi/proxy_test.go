@@ -44,7 +44,7 @@ func trust(t *testing.T, network string) func(*Config) {
 	return func(c *Config) { c.Proxies, c.MaxConnsPerIP = proxies, 2 }
 }
 
-func TestATrustedProxyTellsTheClientOfARequest(t *testing.T) {
+func TestProxy_SetsClientAddress(t *testing.T) {
 	fx := start(t, trust(t, "127.0.0.1"))
 	asked := fx.blockCalls()
 	var open []net.Conn
@@ -72,7 +72,7 @@ func TestATrustedProxyTellsTheClientOfARequest(t *testing.T) {
 	}
 }
 
-func TestOnlyTrustedProxiesTellTheClientOfARequest(t *testing.T) {
+func TestProxy_UntrustedIsIgnored(t *testing.T) {
 	fx := start(t, trust(t, "192.0.2.0/24"))
 	asked := fx.blockCalls()
 	var done []func(entity.Result)

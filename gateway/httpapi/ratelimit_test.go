@@ -12,7 +12,7 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-func TestTheRequestLimit(t *testing.T) {
+func TestRateLimit_Requests(t *testing.T) {
 	fx := start(t, nil)
 	fx.mu.Lock()
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 30)
@@ -34,7 +34,7 @@ func TestTheRequestLimit(t *testing.T) {
 	}
 }
 
-func TestUsernamesCannotBeTriedQuickly(t *testing.T) {
+func TestRateLimit_UsernameLookups(t *testing.T) {
 	fx := start(t, nil)
 	tries := func(method, body string, times int) (heard int) {
 		for range times {
@@ -75,7 +75,7 @@ var full = map[string]func(*Config){
 	"in all":           func(c *Config) { c.MaxConns = 2 },
 }
 
-func TestAQuietConnectionMakesRoom(t *testing.T) {
+func TestListener_EvictsIdleConnection(t *testing.T) {
 	for name, change := range full {
 		t.Run(name, func(t *testing.T) {
 			fx := start(t, change)
@@ -97,7 +97,7 @@ func TestAQuietConnectionMakesRoom(t *testing.T) {
 	}
 }
 
-func TestARequestUnderWayKeepsItsPlace(t *testing.T) {
+func TestListener_KeepsBusyConnection(t *testing.T) {
 	for name, change := range full {
 		t.Run(name, func(t *testing.T) {
 			fx := start(t, change)
@@ -123,7 +123,7 @@ func TestARequestUnderWayKeepsItsPlace(t *testing.T) {
 	}
 }
 
-func TestAnUnfinishedBodyMakesRoomDespiteItsToken(t *testing.T) {
+func TestListener_EvictsIncompleteBody(t *testing.T) {
 	fx := prepare(t, func(c *Config) { c.MaxConns = 1 })
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -139,7 +139,7 @@ func TestAnUnfinishedBodyMakesRoomDespiteItsToken(t *testing.T) {
 	get(t, fx.dial(t), "")
 }
 
-func TestSilentConnectionsDoNotBlockCalls(t *testing.T) {
+func TestListener_IdleConnectionsDoNotBlockCalls(t *testing.T) {
 	fx := start(t, func(c *Config) { c.MaxConns, c.MaxConnsPerIP = 40, 5 })
 	flood := func() {
 		for i := range 17 * 10 {
@@ -168,7 +168,7 @@ func TestSilentConnectionsDoNotBlockCalls(t *testing.T) {
 	}
 }
 
-func TestConfigsThatAreRefused(t *testing.T) {
+func TestConfig_Invalid(t *testing.T) {
 	if err := DefaultConfig().Validate(); err != nil {
 		t.Errorf("the default: %v", err)
 	}
@@ -197,7 +197,7 @@ func TestConfigsThatAreRefused(t *testing.T) {
 	}
 }
 
-func TestHTTPAndWebSocketsShareTheRequestLimit(t *testing.T) {
+func TestRateLimit_SharedWithWebSockets(t *testing.T) {
 	fx := start(t, nil)
 	fx.mu.Lock()
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)
@@ -214,7 +214,7 @@ func TestHTTPAndWebSocketsShareTheRequestLimit(t *testing.T) {
 	wantProblem(t, resp, body, http.StatusTooManyRequests, "exhausted")
 }
 
-func TestSearchingKeepsNobodyFromReadingOrWriting(t *testing.T) {
+func TestRateLimit_SearchHasOwnBucket(t *testing.T) {
 	fx := start(t, nil)
 	fx.mu.Lock()
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 1)

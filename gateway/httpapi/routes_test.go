@@ -10,7 +10,7 @@ import (
 	"kith/gateway/wire"
 )
 
-func TestTheMethodListIsWhatCanBeCalled(t *testing.T) {
+func TestRoutes_MethodList(t *testing.T) {
 	fx := start(t, nil)
 	r, err := http.NewRequest(http.MethodGet, "http://"+fx.addr+"/v1/", nil)
 	if err != nil {
@@ -58,7 +58,7 @@ func TestTheMethodListIsWhatCanBeCalled(t *testing.T) {
 	}
 }
 
-func TestTheIndexSaysWhatThisIs(t *testing.T) {
+func TestRoutes_Index(t *testing.T) {
 	fx := start(t, nil)
 	for _, method := range []string{http.MethodGet, http.MethodHead} {
 		r, err := http.NewRequest(method, "http://"+fx.addr+"/", nil)
@@ -75,7 +75,7 @@ func TestTheIndexSaysWhatThisIs(t *testing.T) {
 	}
 }
 
-func TestPagesOfOtherOrigins(t *testing.T) {
+func TestCORS(t *testing.T) {
 	const ours = "https://app.example"
 	cases := []struct {
 		name            string

@@ -40,7 +40,7 @@ func send(r *http.Request) (answer chan any) {
 	return answer
 }
 
-func TestShutdownAnswersRequestsInProgress(t *testing.T) {
+func TestShutdown_FinishesRequests(t *testing.T) {
 	fx := start(t, nil)
 	asked := fx.blockCalls()
 	answer := send(fx.request(t, "Messages.Send", hello))
@@ -64,7 +64,7 @@ func TestShutdownAnswersRequestsInProgress(t *testing.T) {
 	}
 }
 
-func TestShutdownDoesNotWaitForever(t *testing.T) {
+func TestShutdown_TimesOut(t *testing.T) {
 	fx := start(t, nil)
 	asked := fx.blockCalls()
 	answer := send(fx.request(t, "Messages.Send", hello))
@@ -80,7 +80,7 @@ func TestShutdownDoesNotWaitForever(t *testing.T) {
 	done(entity.Result{Reply: &pb.SendResponse{Seq: 1}}) // Too late for the client; it only ends the goroutine that waits.
 }
 
-func TestAServerDoesNotStartAfterItsShutdown(t *testing.T) {
+func TestShutdown_PreventsServe(t *testing.T) {
 	fx := prepare(t, nil)
 	if err := fx.server.Shutdown(context.Background()); err != nil {
 		t.Fatal(err)
@@ -112,7 +112,7 @@ func (s *failingListener) Accept() (net.Conn, error) {
 	return nil, err
 }
 
-func TestTheListenerSurvivesALackOfFileDescriptors(t *testing.T) {
+func TestListener_SurvivesDescriptorExhaustion(t *testing.T) {
 	fx := prepare(t, nil)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -127,7 +127,7 @@ func TestTheListenerSurvivesALackOfFileDescriptors(t *testing.T) {
 	}
 }
 
-func TestAListenerThatBreaksIsAnError(t *testing.T) {
+func TestListener_ReturnsFatalError(t *testing.T) {
 	fx := prepare(t, nil)
 	broken := errors.New("the network is gone")
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

@@ -58,7 +58,7 @@ func (fx *fixture) get(t *testing.T, method, path string, fields ...string) (*ht
 	return resp, body
 }
 
-func TestThePageIsKeptAsLongAsItsNamesSay(t *testing.T) {
+func TestStatic_CacheHeaders(t *testing.T) {
 	fx := withPage(t)
 	for path, want := range map[string][2]string{
 		"/":                    {"text/html; charset=utf-8", "no-cache"},
@@ -85,7 +85,7 @@ func TestThePageIsKeptAsLongAsItsNamesSay(t *testing.T) {
 	wantProblem(t, resp, body, http.StatusNotFound, "unsupported")
 }
 
-func TestThePageIsCompressedIfTheBrowserReadsThat(t *testing.T) {
+func TestStatic_Compression(t *testing.T) {
 	fx := withPage(t)
 	for accept, want := range map[string]string{
 		"gzip, deflate, br":  "br",
@@ -111,14 +111,14 @@ func TestThePageIsCompressedIfTheBrowserReadsThat(t *testing.T) {
 	}
 }
 
-func TestAFileOfAnUnknownTypeIsAnError(t *testing.T) {
+func TestStatic_UnknownTypeFails(t *testing.T) {
 	err := prepare(t, nil).server.addStaticFiles(fstest.MapFS{"notes.doc": {}})
 	if err == nil || !strings.Contains(err.Error(), "notes.doc") {
 		t.Errorf("addFiles = %v, want an error with the name", err)
 	}
 }
 
-func TestAnAddressLeadsToAnother(t *testing.T) {
+func TestRedirect(t *testing.T) {
 	fx := start(t, nil)
 	fx.server.Redirect("/in/code", func() (string, error) { return "/#there", nil })
 	fx.server.Redirect("/in/broken", func() (string, error) { return "", errors.New("no key") })

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestOtherKeysDoNotPushOutADebt(t *testing.T) {
+func TestBuckets_DebtSurvivesEviction(t *testing.T) {
 	b, rate, now := NewBuckets[int](), Per(10, time.Second), time.Unix(1, 0)
 	b.Charge(-1, rate, 1000, now)
 	for key := range 3 * maxBuckets {

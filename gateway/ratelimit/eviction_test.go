@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestTheNetworkWithMostMembersLosesOneFirst(t *testing.T) {
+func TestEvictionQueue_LargestNetworkFirst(t *testing.T) {
 	place := func(text string) netip.Prefix { return netip.MustParsePrefix(text) }
 	mass, few, alone := place("192.0.2.1/32"), place("192.0.2.2/32"), place("192.0.2.3/32")
 	var w EvictionQueue[string]
@@ -45,7 +45,7 @@ func TestTheNetworkWithMostMembersLosesOneFirst(t *testing.T) {
 }
 
 // Next returns the same member as a search through all members.
-func TestNextIsTheSameAsASearchFinds(t *testing.T) {
+func TestEvictionQueue_MatchesLinearSearch(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var w EvictionQueue[int]
 	var all []*Entry[int]

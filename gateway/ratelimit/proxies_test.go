@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestTheClientOfAForwardedRequest(t *testing.T) {
+func TestProxies_Client(t *testing.T) {
 	p, err := ParseProxies([]string{"10.0.0.0/8", "192.0.2.7", "2001:db8::/32"})
 	if err != nil {
 		t.Fatal(err)
@@ -38,7 +38,7 @@ func TestTheClientOfAForwardedRequest(t *testing.T) {
 	}
 }
 
-func TestInvalidProxiesAreRefused(t *testing.T) {
+func TestProxies_RejectsInvalid(t *testing.T) {
 	for text, want := range map[string]string{
 		"proxy.example": "neither an address", "": "neither", "10.0.0.0/33": "neither", "::ffff:10.0.0.0/104": "neither",
 		"0.0.0.0/0": "all addresses", "::/0": "all addresses", "10.0.0.7/8": "10.0.0.7 or 10.0.0.0/8",

@@ -18,7 +18,7 @@ func oneASecond() *policy.Policy {
 	return p
 }
 
-func TestARateIsKept(t *testing.T) {
+func TestRequests_EnforcesRate(t *testing.T) {
 	start := time.Unix(1_700_000_000, 0)
 	p := oneASecond()
 	steps := []struct {
@@ -48,7 +48,7 @@ func TestARateIsKept(t *testing.T) {
 	}
 }
 
-func TestRecentIsBoundedAndKeepsWhatIsUsed(t *testing.T) {
+func TestCache_KeepsRecentKeysWithinLimit(t *testing.T) {
 	c := NewCache[int, int](100)
 	c.Put(-1, 7)
 	for i := range 10_000 {
@@ -90,7 +90,7 @@ func TestAddressOf(t *testing.T) {
 	}
 }
 
-func TestConnectionsPerAddressAreBounded(t *testing.T) {
+func TestAddresses_LimitsConnections(t *testing.T) {
 	of := netip.MustParseAddr
 	a := NewAddresses(2)
 	for _, c := range []struct {
@@ -120,7 +120,7 @@ func TestConnectionsPerAddressAreBounded(t *testing.T) {
 	}
 }
 
-func TestMemoryOfRequestsIsBoundedPerUserAndInTotal(t *testing.T) {
+func TestRequests_LimitsMemory(t *testing.T) {
 	const part = MaxInFlightBytesPerUser / 4
 	r := NewRequests()
 	code := func(u uint64) entity.Code {
@@ -165,7 +165,7 @@ func TestMemoryOfRequestsIsBoundedPerUserAndInTotal(t *testing.T) {
 }
 
 // Ordinary requests cost one token. An expensive one delays the requests after it.
-func TestAnExpensiveRequestDelaysTheNext(t *testing.T) {
+func TestRequests_ChargesForCost(t *testing.T) {
 	start := time.Unix(1_700_000_000, 0)
 	now := func() time.Time { return start }
 	p := oneASecond()
@@ -190,7 +190,7 @@ func TestAnExpensiveRequestDelaysTheNext(t *testing.T) {
 	}
 }
 
-func TestManyMessagesInOneRequestDelayTheNext(t *testing.T) {
+func TestRequests_ChargesPerMessage(t *testing.T) {
 	now := func() time.Time { return time.Unix(1_700_000_000, 0) }
 	for done, waits := range map[entity.Result]bool{
 		{Effects: 3, Written: 50_000, Took: freeTime}: false, {Effects: 100}: true, {Written: 240_000}: true, {Took: 100 * time.Millisecond}: true,

@@ -71,7 +71,7 @@ func (n *cardFixture) signedIn(user string) *fakeConn {
 	return fc
 }
 
-func TestFollowingAPerson(t *testing.T) {
+func TestCards_Updates(t *testing.T) {
 	t.Run("the reply has the card, and later ones come when it changes", func(t *testing.T) {
 		n := newCardFixture(t)
 		ann := n.signedIn("ann")
@@ -120,7 +120,7 @@ func TestFollowingAPerson(t *testing.T) {
 }
 
 // A card can be asked for between somebody's connect and the commit that says when they were last seen.
-func TestWhoComesIsAnnouncedOnce(t *testing.T) {
+func TestCards_AnnounceOnlineOnce(t *testing.T) {
 	n := newCardFixture(t)
 	ann := n.signedIn("ann")
 	expect(t, ann.watch("p:bob"), "following p:bob bob false")
@@ -132,7 +132,7 @@ func TestWhoComesIsAnnouncedOnce(t *testing.T) {
 	}
 }
 
-func TestCardsAreAskedForAgain(t *testing.T) {
+func TestCards_Refresh(t *testing.T) {
 	t.Run("a change in the log of the follower is asked for, too", func(t *testing.T) {
 		n := newCardFixture(t)
 		ann := n.signedIn("ann")
@@ -164,7 +164,7 @@ func TestCardsAreAskedForAgain(t *testing.T) {
 	})
 }
 
-func TestFollowingTellsNoSecrets(t *testing.T) {
+func TestCards_RespectPrivacy(t *testing.T) {
 	t.Run("somebody who was blocked gets the answer of a quiet person, and no sign when they come", func(t *testing.T) {
 		n := newCardFixture(t)
 		n.blocked[[2]string{"bob", "ann"}] = true
@@ -200,7 +200,7 @@ func TestFollowingTellsNoSecrets(t *testing.T) {
 	})
 }
 
-func TestSubscribingToPeople(t *testing.T) {
+func TestCards_Subscribe(t *testing.T) {
 	t.Run("after a reconnect the latest card comes, whatever the client asks to recover", func(t *testing.T) {
 		n := newCardFixture(t)
 		ann := n.signedIn("ann")
@@ -264,7 +264,7 @@ func TestSubscribingToPeople(t *testing.T) {
 	})
 }
 
-func TestFollowingUnderLoad(t *testing.T) {
+func TestCards_UnderLoad(t *testing.T) {
 	t.Run("who subscribes endlessly is disconnected", func(t *testing.T) {
 		n := newCardFixture(t)
 		ann := n.signedIn("ann")
@@ -334,7 +334,7 @@ func TestFollowingUnderLoad(t *testing.T) {
 	})
 }
 
-func TestSubscriptionsThatShareAQuestionStillCostRequests(t *testing.T) {
+func TestCards_SharedQueryIsStillCharged(t *testing.T) {
 	n := newCardFixture(t)
 	ratelimit.RequestsPerMinute.Set(&n.policy, 60)
 	policy.KeyOf("request_burst").Set(&n.policy, 5)
@@ -364,7 +364,7 @@ func BenchmarkLeavingWhileWaiting(b *testing.B) {
 	}
 }
 
-func TestConnectingAgainAndAgainIsRefused(t *testing.T) {
+func TestConnect_IsRateLimited(t *testing.T) {
 	n := newCardFixture(t)
 	ratelimit.RequestsPerMinute.Set(&n.policy, 60)
 	policy.KeyOf("request_burst").Set(&n.policy, 20)
@@ -377,7 +377,7 @@ func TestConnectingAgainAndAgainIsRefused(t *testing.T) {
 	}
 }
 
-func TestFollowersWithManyQuestionsTakeTurnsWithTheOthers(t *testing.T) {
+func TestCards_ViewersTakeTurns(t *testing.T) {
 	n := newCardFixture(t)
 	for i := range maxCardQueries {
 		fc := n.signedIn(fmt.Sprint("hog", i))
@@ -405,7 +405,7 @@ func TestFollowersWithManyQuestionsTakeTurnsWithTheOthers(t *testing.T) {
 	expect(t, ann.got(), "card p:bob Robert false")
 }
 
-func TestOneFollowerHasOnlySoManyQuestionsInARoundAndTheRestInTheNext(t *testing.T) {
+func TestCards_QueriesPerRoundAreLimited(t *testing.T) {
 	n := newCardFixture(t)
 	eve := n.signedIn("eve")
 	const groups = 2*maxQueriesPerRound + 1 // Each needs a question of its own.
@@ -425,7 +425,7 @@ func TestOneFollowerHasOnlySoManyQuestionsInARoundAndTheRestInTheNext(t *testing
 	}
 }
 
-func TestThoseWhoFollowManyLeaveRoomForOthers(t *testing.T) {
+func TestCards_HeavyViewersLeaveCapacity(t *testing.T) {
 	n := newCardFixture(t)
 	eve := n.signedIn("eve")
 	for i := range maxFollowedWhenBusy {

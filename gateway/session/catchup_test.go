@@ -73,7 +73,7 @@ func TestCatchUp(t *testing.T) {
 	})
 }
 
-func TestRecoveryWaitsAfterManyHiddenEvents(t *testing.T) {
+func TestCatchUp_PausesAfterManyHiddenEvents(t *testing.T) {
 	fx := newFixture(t)
 	fx.large(5, 2, "ann")
 	fx.large(6, 2, "ann")
@@ -90,7 +90,7 @@ func TestRecoveryWaitsAfterManyHiddenEvents(t *testing.T) {
 	expect(t, fc.got(), "c:6 #2 MessageSent")
 }
 
-func TestCatchUpUnderStress(t *testing.T) {
+func TestCatchUp_UnderStress(t *testing.T) {
 	t.Run("events of a burst that the event loop could not write in time are read from the log later", func(t *testing.T) {
 		fx := newFixture(t)
 		OutQueueBytes.Set(&fx.policy, 64<<10)
@@ -135,7 +135,7 @@ func TestCatchUpUnderStress(t *testing.T) {
 	})
 }
 
-func TestSlow(t *testing.T) {
+func TestCatchUp_SlowClient(t *testing.T) {
 	fx := newFixture(t)
 	OutQueueBytes.Set(&fx.policy, 64<<10)
 	c := fx.conversation(5, 1, "ann", "bob")
@@ -175,7 +175,7 @@ func TestSlow(t *testing.T) {
 	}
 }
 
-func TestAReplyComesBeforeItsPublicationAlsoWhereAnEventIsMissing(t *testing.T) {
+func TestCatchUp_ReplyPrecedesPublicationAcrossGap(t *testing.T) {
 	fx := newFixture(t)
 	c := fx.conversation(5, 3, "ann")
 	fc := fx.open(wire.JSON)

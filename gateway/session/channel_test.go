@@ -13,7 +13,7 @@ import (
 	"kith/gateway/wire"
 )
 
-func TestLive(t *testing.T) {
+func TestChannel_LiveEvents(t *testing.T) {
 	t.Run("an event that is the next one is sent at once; a repeat is not", func(t *testing.T) {
 		fx := newFixture(t)
 		c := fx.conversation(5, 1, "ann")
@@ -77,7 +77,7 @@ func TestLive(t *testing.T) {
 	})
 }
 
-func TestUnreadable(t *testing.T) {
+func TestChannel_UnreadableEvent(t *testing.T) {
 	t.Run("an event that cannot be encoded is Unreadable at its seq", func(t *testing.T) {
 		fx := newFixture(t)
 		c := fx.conversation(5, 1, "ann")
@@ -89,7 +89,7 @@ func TestUnreadable(t *testing.T) {
 	})
 }
 
-func TestDeparture(t *testing.T) {
+func TestChannel_Leave(t *testing.T) {
 	t.Run("the user's own departure ends the channel, after its last event", func(t *testing.T) {
 		fx := newFixture(t)
 		c := fx.conversation(5, 1, "ann", "bob")
@@ -160,7 +160,7 @@ func TestDeparture(t *testing.T) {
 	})
 }
 
-func TestChannelCap(t *testing.T) {
+func TestChannel_Limit(t *testing.T) {
 	t.Run("the least recently active channel makes room", func(t *testing.T) {
 		fx := newFixture(t)
 		entity.MaxChannels.Set(&fx.policy, 2)
@@ -183,7 +183,7 @@ func TestChannelCap(t *testing.T) {
 	})
 }
 
-func TestSignals(t *testing.T) {
+func TestChannel_Signals(t *testing.T) {
 	t.Run("signals to users do not need a channel, and name their origin", func(t *testing.T) {
 		for _, payload := range []string{"json", "proto"} {
 			fx := newFixture(t)
@@ -225,7 +225,7 @@ func TestSignals(t *testing.T) {
 	})
 }
 
-func TestLeavingAndRejoiningAcrossPagesKeepsTheChannel(t *testing.T) {
+func TestChannel_SurvivesRejoinAcrossPages(t *testing.T) {
 	fx := newFixture(t)
 	fx.conversation(5, 3, "ann")
 	own := caller(1, "ann", "phone").Ref()
@@ -244,7 +244,7 @@ func TestLeavingAndRejoiningAcrossPagesKeepsTheChannel(t *testing.T) {
 }
 
 // A block closes a side without an event, so the session keeps the channel and receives nothing.
-func TestMessagesArriveAfterALongBlock(t *testing.T) {
+func TestChannel_DeliversAfterLongBlock(t *testing.T) {
 	for _, missed := range []uint64{10, 300, 511, 512, 900} {
 		fx := newFixture(t)
 		ref, fc := fx.conversation(5, 1, "ann", "bob"), fx.open(wire.JSON)

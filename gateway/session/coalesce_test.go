@@ -38,7 +38,7 @@ func notNotified(lines []*fakeConn) (all []*fakeConn) {
 	return all
 }
 
-func TestEventsForACrowdShareTheirWrites(t *testing.T) {
+func TestCoalesce_BatchesLargeFanOut(t *testing.T) {
 	fx, group, lines, timers := largeAudience(t)
 	for round := range 2 {
 		fx.say(group, "one")
@@ -59,7 +59,7 @@ func TestEventsForACrowdShareTheirWrites(t *testing.T) {
 	}
 }
 
-func TestNothingElseWaitsBehindEventsForACrowd(t *testing.T) {
+func TestCoalesce_DoesNotDelayOtherFrames(t *testing.T) {
 	fx, group, lines, _ := largeAudience(t)
 	fx.say(group, "to all")
 	late := notNotified(lines)

@@ -73,7 +73,7 @@ func TestCommands(t *testing.T) {
 	})
 }
 
-func TestMisuse(t *testing.T) {
+func TestCommands_Misuse(t *testing.T) {
 	t.Run("a violation of the protocol ends the session", func(t *testing.T) {
 		for name, c := range map[string]struct {
 			message string
@@ -153,7 +153,7 @@ func TestMisuse(t *testing.T) {
 
 // A client that sends requests but does not read is closed before its replies fill the
 // memory.
-func TestAClientThatDoesNotReadItsReplies(t *testing.T) {
+func TestCommands_UnreadReplies(t *testing.T) {
 	fx := newFixture(t)
 	OutQueueBytes.Set(&fx.policy, 64<<10)
 	fc := fx.open(wire.JSON)
@@ -169,7 +169,7 @@ func TestAClientThatDoesNotReadItsReplies(t *testing.T) {
 }
 
 // If a client disconnects, its pending queries are not executed.
-func TestQueriesOfAClosedSessionAreNotExecuted(t *testing.T) {
+func TestCommands_ClosedSessionSkipsQueries(t *testing.T) {
 	fx, fc := signedIn(t)
 	fc.rpc("Messages.History", `{"conversation_id":5}`)
 	asked := fx.calls[len(fx.calls)-1]
@@ -184,7 +184,7 @@ func TestQueriesOfAClosedSessionAreNotExecuted(t *testing.T) {
 
 // A client that keeps sending while the server is busy is refused before the server is
 // full. The client does not lose anything.
-func TestPendingRequestsAreLimited(t *testing.T) {
+func TestCommands_PendingAreLimited(t *testing.T) {
 	fx, fc := signedIn(t)
 	fx.reply = func(*entity.Call) entity.Result { return entity.Result{Reply: &pb.SendResponse{}} }
 	send := `{"conversation_id":5,"content":{"text":{"text":"` + strings.Repeat("x", 60<<10) + `"}}}`
@@ -210,7 +210,7 @@ func TestPendingRequestsAreLimited(t *testing.T) {
 
 // What a user reads counts towards their limit, also for requests over another
 // connection.
-func TestAnExpensiveQueryDelaysTheNextRequests(t *testing.T) {
+func TestCommands_ExpensiveQueryDelaysNext(t *testing.T) {
 	fx, fc := signedIn(t)
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)
 	ratelimit.RequestBurst.Set(&fx.policy, 10)
@@ -232,7 +232,7 @@ func TestAnExpensiveQueryDelaysTheNextRequests(t *testing.T) {
 	}
 }
 
-func TestPagesThatDoNotFitAreRefusedAndTheSessionGoesOn(t *testing.T) {
+func TestCommands_FullQueueRefusesPages(t *testing.T) {
 	const pages = 20
 	fx := newFixture(t)
 	OutQueueBytes.Set(&fx.policy, 64<<10)
@@ -254,7 +254,7 @@ func TestPagesThatDoNotFitAreRefusedAndTheSessionGoesOn(t *testing.T) {
 	}
 }
 
-func TestOnlyAFewForwardsRunAtOnce(t *testing.T) {
+func TestCommands_ConcurrentForwardsAreLimited(t *testing.T) {
 	fx := newFixture(t)
 	fc := fx.open(wire.JSON)
 	fc.connect("ann")

@@ -15,7 +15,7 @@ import (
 	"kith/gateway/wire"
 )
 
-func TestPlaces(t *testing.T) {
+func TestConnect_Positions(t *testing.T) {
 	t.Run("a new client has the user's own log and conversations, at their heads", func(t *testing.T) {
 		fx := newFixture(t)
 		fx.conversation(5, 3, "ann")
@@ -72,7 +72,7 @@ func TestPlaces(t *testing.T) {
 	})
 }
 
-func TestConnecting(t *testing.T) {
+func TestConnect(t *testing.T) {
 	t.Run("events that are published while positions are read arrive once", func(t *testing.T) {
 		fx := newFixture(t)
 		c := fx.conversation(5, 2, "ann")
@@ -157,7 +157,7 @@ func (b leavingBackend) InitialPositions(viewer entity.Caller, _ func() bool, he
 	})
 }
 
-func TestLeavingWhileConnectingIsReported(t *testing.T) {
+func TestConnect_ReportsConcurrentLeave(t *testing.T) {
 	for range 40 { // The order of logs is random, because they are in a map.
 		fx := newFixture(t)
 		c := fx.conversation(5, 3, "ann", "bob")
@@ -175,7 +175,7 @@ func TestLeavingWhileConnectingIsReported(t *testing.T) {
 	}
 }
 
-func TestChannelsWithoutRoomAreNotReportedAsLeft(t *testing.T) {
+func TestConnect_DroppedChannelIsNotALeave(t *testing.T) {
 	fx := newFixture(t)
 	entity.MaxChannels.Set(&fx.policy, 1)
 	fx.conversation(5, 1, "ann")
@@ -188,7 +188,7 @@ func TestChannelsWithoutRoomAreNotReportedAsLeft(t *testing.T) {
 }
 
 // A client sends too large a message while its connect command is being handled.
-func TestTooLargeAMessageWhileConnectingDoesNotEndTheSession(t *testing.T) {
+func TestConnect_SurvivesOversizeMessage(t *testing.T) {
 	fx := newFixture(t)
 	fc := fx.open(wire.JSON)
 	fc.send(fc.connectCommand("ann"))
@@ -202,7 +202,7 @@ func TestTooLargeAMessageWhileConnectingDoesNotEndTheSession(t *testing.T) {
 	expect(t, fc.got(), "close 4500")
 }
 
-func TestTheTimeToConnectBeginsWithTheConnection(t *testing.T) {
+func TestConnect_TimeoutStartsAtAccept(t *testing.T) {
 	fx := newFixture(t)
 	fc := &fakeConn{fx: fx, protocol: wire.JSON, window: -1}
 	fc.session = fx.hub.OpenSince(fc, wire.JSON, fx.now.Add(-4*time.Second))
@@ -211,7 +211,7 @@ func TestTheTimeToConnectBeginsWithTheConnection(t *testing.T) {
 	expect(t, fc.got(), "close 3502")
 }
 
-func TestCommandsWhileConnectingAreLimited(t *testing.T) {
+func TestConnect_QueuedCommandsAreLimited(t *testing.T) {
 	fx := newFixture(t)
 	fc := fx.open(wire.JSON)
 	fc.send(fc.connectCommand("ann"))

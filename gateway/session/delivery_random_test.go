@@ -140,7 +140,7 @@ func (m *modelClient) known() (all []string) {
 
 // A client is disconnected, is slow, and has an overloaded backend, in any order. It must
 // receive every event of each of its channels once and in order.
-func TestAnyOrder(t *testing.T) {
+func TestDelivery_RandomOperations(t *testing.T) {
 	for seed := range uint64(150) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 0))

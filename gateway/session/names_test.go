@@ -13,7 +13,7 @@ import (
 // Features can add kinds of entities that this package does not mention. Clients receive
 // their logs in the same way as those of conversations, even if the numbers of the entities
 // are the same. The number of the second kind is too large for its channels to be quiet.
-func TestLogsOfAnyKindAreHeard(t *testing.T) {
+func TestChannel_AnyEntityKind(t *testing.T) {
 	for _, kind := range []pb.Kind{7, 9} {
 		more := entity.Feature{Name: "pages", Parts: []entity.Part{entity.Kind(kind, entity.KindRules{Channel: "x:"})}}
 		registry, err := entity.New(slices.Concat(feature.All, []entity.Feature{more})...)

@@ -97,7 +97,7 @@ func TestPresence(t *testing.T) {
 	})
 }
 
-func TestPresenceUnderLoad(t *testing.T) {
+func TestPresence_UnderLoad(t *testing.T) {
 	t.Run("changes during a report are reported in order", func(t *testing.T) {
 		fx, told := presences(t, always)
 		fc := fx.open(wire.JSON)
@@ -147,7 +147,7 @@ func TestPresenceUnderLoad(t *testing.T) {
 	})
 }
 
-func TestManyOfflineUsersAreReportedInParts(t *testing.T) {
+func TestPresence_BatchesOfflineReports(t *testing.T) {
 	fx, told := presences(t, always)
 	var all []*fakeConn
 	for i := range maxPresenceCalls + 1 {

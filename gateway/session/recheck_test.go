@@ -8,7 +8,7 @@ import (
 	"kith/gateway/wire"
 )
 
-func TestAChannelEndsWithoutAnEventOfItsLog(t *testing.T) {
+func TestRecheck_EndsChannelWithoutEvent(t *testing.T) {
 	ann := caller(1, "ann", "phone")
 	signal := func(fx *fixture, from entity.Ref, body entity.Message, to *entity.Audience, at int64) {
 		e := event(from, 0, body)
@@ -60,7 +60,7 @@ func TestAChannelEndsWithoutAnEventOfItsLog(t *testing.T) {
 	}
 }
 
-func TestAVeiledEventSaysOnlyThatThereIsOne(t *testing.T) {
+func TestChannel_StubHidesContent(t *testing.T) {
 	fx := newFixture(t)
 	tribe, fc := fx.conversation(5, 1, "ann", "bob"), fx.open(wire.JSON)
 	fc.connect("ann")

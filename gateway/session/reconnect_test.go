@@ -26,7 +26,7 @@ func (fc *fakeConn) returns(user string, known ...string) (data string, got []st
 
 // If a client does not tell its position in a conversation, missed events are not sent
 // automatically. The client must learn that it has to request them.
-func TestClientsLearnThatTheyMayHaveMissedEvents(t *testing.T) {
+func TestReconnect_ReportsPossiblyMissedEvents(t *testing.T) {
 	const more = `{"more":true}`
 	t.Run("a client that has everything has missed nothing", func(t *testing.T) {
 		fx := newFixture(t)
@@ -64,7 +64,7 @@ func TestClientsLearnThatTheyMayHaveMissedEvents(t *testing.T) {
 
 // A user joins a conversation and leaves it again while their device is off. The channel
 // ends before there is an event in their own log about joining.
-func TestJoiningAndLeavingWhileAwayIsReportedOnce(t *testing.T) {
+func TestReconnect_ReportsJoinAndLeaveOnce(t *testing.T) {
 	fx := newFixture(t)
 	c, own := fx.conversation(5, 1, "ann", "bob"), entity.User(1, "ann")
 	fx.open(wire.JSON).connect("ann")
@@ -89,7 +89,7 @@ func (b *unpublishedBackend) Published() uint64 { return b.published }
 
 // Durable data can be read before it is published. That includes the event that a user
 // has left.
-func TestALeaveThatIsReadBeforeItIsPublishedIsReportedOnce(t *testing.T) {
+func TestReconnect_ReportsUnpublishedLeaveOnce(t *testing.T) {
 	fx := newFixture(t)
 	c := fx.conversation(5, 1, "ann", "bob")
 	fx.open(wire.JSON).connect("ann")
@@ -112,7 +112,7 @@ func TestALeaveThatIsReadBeforeItIsPublishedIsReportedOnce(t *testing.T) {
 
 // A conversation becomes large while a client connects. The next event names no users, and
 // must still reach the client's session.
-func TestEventsArriveIfAConversationBecomesLargeWhileConnecting(t *testing.T) {
+func TestReconnect_ConversationBecomesLarge(t *testing.T) {
 	for _, known := range []string{"c:5@3", "c:5@2"} {
 		fx := newFixture(t)
 		c := fx.conversation(5, 3, "ann", "bob")
@@ -129,7 +129,7 @@ func TestEventsArriveIfAConversationBecomesLargeWhileConnecting(t *testing.T) {
 }
 
 // If a conversation cannot be read, that does not mean that the user has left it.
-func TestADamagedConversationIsNotReportedAsLeft(t *testing.T) {
+func TestReconnect_DamageIsNotALeave(t *testing.T) {
 	fx := newFixture(t)
 	fx.conversation(5, 3, "ann")
 	fx.hub.backend = damagedBackend{fx}

@@ -47,7 +47,7 @@ func (fx *fixture) expectGuests(ref entity.Ref, want string) {
 	}
 }
 
-func TestARoomHasASeatForEachPersonUntilTheirLastSessionLeaves(t *testing.T) {
+func TestRoom_OneSeatPerUser(t *testing.T) {
 	fx := newFixture(t)
 	ref, lines := fx.room(2, "ann", "ann", "bob", "cat")
 	for _, fc := range lines { // All at once: nobody has a seat when the positions are read.
@@ -69,7 +69,7 @@ func TestARoomHasASeatForEachPersonUntilTheirLastSessionLeaves(t *testing.T) {
 	}
 }
 
-func TestNobodyEntersARoomWithTheirConnectCommand(t *testing.T) {
+func TestRoom_ConnectDoesNotJoin(t *testing.T) {
 	fx := newFixture(t)
 	ref, _ := fx.room(2, "ann")
 	fc := fx.open(wire.JSON)
@@ -78,7 +78,7 @@ func TestNobodyEntersARoomWithTheirConnectCommand(t *testing.T) {
 	expect(t, fc.got())
 }
 
-func TestARoomHearsOnceASecondThatPeopleComeAndGo(t *testing.T) {
+func TestRoom_AnnouncesOccupancyOncePerSecond(t *testing.T) {
 	fx := newFixture(t)
 	_, lines := fx.room(5, "ann", "bob", "cat", "dan")
 	for _, fc := range lines {
@@ -93,7 +93,7 @@ func TestARoomHearsOnceASecondThatPeopleComeAndGo(t *testing.T) {
 	expect(t, lines[0].got(), "signal RoomCrowd c:7")
 }
 
-func TestNobodyHearsInARoomWhomTheyHaveBlocked(t *testing.T) {
+func TestRoom_HidesBlockedSenders(t *testing.T) {
 	fx := newFixture(t)
 	ref, lines := fx.room(5, "ann", "bob")
 	ann, bob := lines[0], lines[1]
@@ -116,7 +116,7 @@ func TestNobodyHearsInARoomWhomTheyHaveBlocked(t *testing.T) {
 	}
 }
 
-func TestWhoIsBannedHearsNoOtherWordOfARoom(t *testing.T) {
+func TestRoom_BanStopsDelivery(t *testing.T) {
 	fx := newFixture(t)
 	ref, lines := fx.room(5, "ann", "bob")
 	lines[0].watch("c:7")
@@ -130,7 +130,7 @@ func TestWhoIsBannedHearsNoOtherWordOfARoom(t *testing.T) {
 }
 
 // Anybody can make their session read its positions at any time, for instance with a block.
-func TestABanIsNotLostWhileAnOlderPositionIsRead(t *testing.T) {
+func TestRoom_BanSurvivesStaleRead(t *testing.T) {
 	fx := newFixture(t)
 	ref, lines := fx.room(5, "ann")
 	ann := lines[0]
@@ -144,7 +144,7 @@ func TestABanIsNotLostWhileAnOlderPositionIsRead(t *testing.T) {
 	fx.expectGuests(ref, "[]")
 }
 
-func TestASlowConnectionLosesLowPrioritiesFirst(t *testing.T) {
+func TestRoom_DropsLowPriorityFirst(t *testing.T) {
 	fx := newFixture(t)
 	ref, lines := fx.room(5, "ann")
 	lines[0].watch("c:7")

@@ -23,7 +23,7 @@ func after(fx *fixture, fc *fakeConn, d time.Duration) []string {
 	return fc.got()
 }
 
-func TestTime(t *testing.T) {
+func TestSession_Timeouts(t *testing.T) {
 	t.Run("a client that does not connect is stale", func(t *testing.T) {
 		fx := newFixture(t)
 		fc := fx.open(wire.JSON)
@@ -84,7 +84,7 @@ func TestTime(t *testing.T) {
 	})
 }
 
-func TestRemovingAKeyEndsTheSessionsOfItsTokens(t *testing.T) {
+func TestSession_EndsWhenKeyIsRemoved(t *testing.T) {
 	fx := newFixture(t)
 	old, other, fc, late := &auth.KeyStatus{}, fx.open(wire.JSON), fx.open(wire.JSON), fx.open(wire.JSON)
 	fx.trust = &auth.KeyStatus{}
@@ -99,7 +99,7 @@ func TestRemovingAKeyEndsTheSessionsOfItsTokens(t *testing.T) {
 	expect(t, after(fx, other, 0))
 }
 
-func TestSessionsOfAUser(t *testing.T) {
+func TestSession_LimitPerUser(t *testing.T) {
 	fx := newFixture(t)
 	MaxSessions.Set(&fx.policy, 2)
 	c := fx.conversation(5, 1, "ann")
@@ -123,7 +123,7 @@ func TestSessionsOfAUser(t *testing.T) {
 	expect(t, lines[1].got())
 }
 
-func TestDisconnects(t *testing.T) {
+func TestSession_Disconnects(t *testing.T) {
 	codes := map[uint16]string{}
 	for _, d := range disconnects {
 		terminal := d.Code >= 3500 && d.Code < 4000 || d.Code >= 4500 && d.Code < 5000
@@ -137,7 +137,7 @@ func TestDisconnects(t *testing.T) {
 	}
 }
 
-func TestChannelNames(t *testing.T) {
+func TestChannel_Names(t *testing.T) {
 	fx, ann := newFixture(t), caller(1, "ann", "phone")
 	for name, want := range map[string]entity.Ref{
 		"u:ann": ann.Ref(), "c:1": entity.Conversation(1, 1), "c:4503599627370495": entity.Conversation(1, 1<<52-1),
@@ -154,7 +154,7 @@ func TestChannelNames(t *testing.T) {
 }
 
 // An idle session must cost little, because there are very many.
-func TestSizeOfAnIdleSession(t *testing.T) {
+func TestSession_IdleSize(t *testing.T) {
 	fx := newFixture(t)
 	fc := fx.open(wire.JSON)
 	fc.connect("ann", "c:5@1")
@@ -166,7 +166,7 @@ func TestSizeOfAnIdleSession(t *testing.T) {
 	}
 }
 
-func TestAReconnectingPhoneLeavesTheLaptopConnected(t *testing.T) {
+func TestSession_ReconnectKeepsOtherDevices(t *testing.T) {
 	fx := newFixture(t)
 	MaxSessions.Set(&fx.policy, 3)
 	laptop := fx.open(wire.JSON)
@@ -182,7 +182,7 @@ func TestAReconnectingPhoneLeavesTheLaptopConnected(t *testing.T) {
 	expect(t, laptop.got())
 }
 
-func TestAPanicEndsOnlyItsSession(t *testing.T) {
+func TestSession_PanicIsContained(t *testing.T) {
 	cases := map[string]func(fx *fixture, fc *fakeConn){
 		"in a result": func(fx *fixture, fc *fakeConn) {
 			fx.reply = func(*entity.Call) entity.Result { return entity.Result{} } // The result has neither a reply nor an error.
@@ -228,7 +228,7 @@ func TestAPanicEndsOnlyItsSession(t *testing.T) {
 	}
 }
 
-func TestAUserHasOneLimitForAllSessions(t *testing.T) {
+func TestSession_RateLimitIsPerUser(t *testing.T) {
 	requests := ratelimit.NewRequests()
 	fx := newFixture(t, func(c *Config) { c.Requests = requests })
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)

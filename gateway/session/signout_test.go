@@ -20,7 +20,7 @@ func (fc *fakeConn) on(device string) {
 	fc.got()
 }
 
-func TestSigningOutEndsTheSessionsOfADevice(t *testing.T) {
+func TestSignOut_EndsDeviceSessions(t *testing.T) {
 	for _, c := range []struct {
 		out  entity.Message
 		ends map[string]bool
@@ -60,7 +60,7 @@ func TestSigningOutEndsTheSessionsOfADevice(t *testing.T) {
 
 // The device was registered before it was signed out, but its session is not connected
 // yet.
-func TestAConnectingDeviceIsSignedOut(t *testing.T) {
+func TestSignOut_WhileConnecting(t *testing.T) {
 	fx := newFixture(t)
 	fc := fx.open(wire.JSON)
 	fc.send(fc.connectCommand("ann"))
@@ -76,7 +76,7 @@ func TestAConnectingDeviceIsSignedOut(t *testing.T) {
 	}
 }
 
-func TestTheTokensOfASignedOutDevice(t *testing.T) {
+func TestSignOut_Tokens(t *testing.T) {
 	for _, c := range []struct {
 		code entity.Code
 		want string
@@ -98,7 +98,7 @@ func TestTheTokensOfASignedOutDevice(t *testing.T) {
 
 // The user does not meet a requirement of their tenant: at once, when the token is replaced, or
 // later.
-func TestARestrictedUserIsDisconnected(t *testing.T) {
+func TestSession_EndsWhenUserIsRestricted(t *testing.T) {
 	fx := newFixture(t)
 	connecting, phone, laptop, bob := fx.open(wire.JSON), fx.open(wire.JSON), fx.open(wire.JSON), fx.open(wire.JSON)
 	phone.connect("ann")
@@ -120,7 +120,7 @@ func TestARestrictedUserIsDisconnected(t *testing.T) {
 }
 
 // If a device signs itself out, the reply is the last thing that it receives.
-func TestADeviceThatSignsItselfOutGetsTheReply(t *testing.T) {
+func TestSignOut_OwnDeviceGetsReply(t *testing.T) {
 	fx := newFixture(t)
 	fx.reply = func(c *entity.Call) entity.Result {
 		return entity.Result{Reply: &pb.SignOutDeviceResponse{DeviceIds: []string{"phone"}}}
@@ -135,7 +135,7 @@ func TestADeviceThatSignsItselfOutGetsTheReply(t *testing.T) {
 
 // A thief opens as many sessions as possible. That must not close the sessions of the
 // user's other devices.
-func TestManySessionsOfOneDeviceDoNotCloseOthers(t *testing.T) {
+func TestSession_OneDeviceCannotEvictOthers(t *testing.T) {
 	fx := newFixture(t)
 	MaxSessions.Set(&fx.policy, 4)
 	open := func(device string) *fakeConn {
@@ -162,7 +162,7 @@ func TestManySessionsOfOneDeviceDoNotCloseOthers(t *testing.T) {
 
 // A thief sends requests all the time, and a user has one limit for all devices. The
 // requests with which the user signs the thief out must still be accepted.
-func TestAThiefCanAlwaysBeSignedOut(t *testing.T) {
+func TestSignOut_WorksWhenRateLimited(t *testing.T) {
 	fx := newFixture(t)
 	ratelimit.RequestsPerMinute.Set(&fx.policy, 60)
 	ratelimit.RequestBurst.Set(&fx.policy, 3)

@@ -75,7 +75,7 @@ func (b *syncBackend) publish(ref entity.Ref, large bool, users []uint64) {
 // conversation, stop watching it, reconnect and continue, and the index of watchers is
 // rebuilt in each round. Each client must receive every event of its channels once and in
 // order. That includes the last event, after which no other event would show a gap.
-func TestWatchingDuringPublication(t *testing.T) {
+func TestSubscribe_DuringPublication(t *testing.T) {
 	const clients, rounds = 6, 200
 	fx := newFixture(t)
 	b := &syncBackend{fixture: fx}

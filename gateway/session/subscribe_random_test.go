@@ -36,7 +36,7 @@ type watcher struct {
 // slowly. Meanwhile their conversations change between small and large, and the backend
 // answers in any order. Each client must receive every event of each of its channels once
 // and in order, and no event that is not for its user.
-func TestACrowd(t *testing.T) {
+func TestSubscribe_RandomOperations(t *testing.T) {
 	for seed := range uint64(30) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			sim := newWatchSimulation(t, seed)

@@ -19,7 +19,7 @@ func (fx *fixture) large(id uint64, messages int, members ...string) entity.Ref 
 	return ref
 }
 
-func TestWatching(t *testing.T) {
+func TestSubscribe(t *testing.T) {
 	t.Run("a user who may read a conversation watches it from its head, with its signals", func(t *testing.T) {
 		for _, p := range []wire.Protocol{wire.JSON, wire.Protobuf} {
 			fx := newFixture(t)
@@ -90,7 +90,7 @@ func TestWatching(t *testing.T) {
 	})
 }
 
-func TestRecoveryOfAWatch(t *testing.T) {
+func TestSubscribe_Recovery(t *testing.T) {
 	t.Run("missed events follow", func(t *testing.T) {
 		fx := newFixture(t)
 		fx.large(5, 4, "ann")
@@ -155,7 +155,7 @@ func TestRecoveryOfAWatch(t *testing.T) {
 	})
 }
 
-func TestUnwatching(t *testing.T) {
+func TestUnsubscribe(t *testing.T) {
 	t.Run("after unsubscribe there are no more events", func(t *testing.T) {
 		fx := newFixture(t)
 		c := fx.large(5, 1, "ann")
@@ -221,7 +221,7 @@ func TestUnwatching(t *testing.T) {
 
 // After an `unsubscribe` with a code below 2500, a client must get nothing more of the
 // channel. After other codes it would subscribe again forever.
-func TestSDKsSubscribeAgainOnlyIfThatHelps(t *testing.T) {
+func TestUnsubscribe_CodeControlsResubscribe(t *testing.T) {
 	for code := range unsubscribedReason {
 		if again := code >= 2500; again != (code == unsubscribedExpired || code == unsubscribedMoved) {
 			t.Errorf("after %d SDKs subscribe again: %v", code, again)
@@ -229,7 +229,7 @@ func TestSDKsSubscribeAgainOnlyIfThatHelps(t *testing.T) {
 	}
 }
 
-func TestWatchersAndUsers(t *testing.T) {
+func TestSubscribe_WithNamedAudience(t *testing.T) {
 	t.Run("a watcher who is named gets the event once", func(t *testing.T) {
 		fx := newFixture(t)
 		c := fx.large(5, 1, "ann", "bob")
@@ -290,7 +290,7 @@ func TestWatchersAndUsers(t *testing.T) {
 	})
 }
 
-func TestWatchersWhoComeAndGo(t *testing.T) {
+func TestSubscribe_Churn(t *testing.T) {
 	t.Run("a user who joins while their subscribe command is refused gets the channel from the server", func(t *testing.T) {
 		fx := newFixture(t)
 		c := fx.conversation(5, 1, "bob")
@@ -337,7 +337,7 @@ func TestWatchersWhoComeAndGo(t *testing.T) {
 	})
 }
 
-func TestLeavingALargeConversation(t *testing.T) {
+func TestSubscribe_LeaveLargeConversation(t *testing.T) {
 	start := func(t *testing.T) (*fixture, entity.Ref, *fakeConn) {
 		fx := newFixture(t)
 		c := fx.large(5, 1, "ann", "bob")
@@ -394,7 +394,7 @@ func TestLeavingALargeConversation(t *testing.T) {
 	})
 }
 
-func TestTheIndexOfHolders(t *testing.T) {
+func TestSubscriberIndex(t *testing.T) {
 	t.Run("it has no small conversations, and no ended sessions of large ones", func(t *testing.T) {
 		fx := newFixture(t)
 		small, c := fx.conversation(5, 1, "ann", "bob"), fx.large(6, 1, "ann", "bob")
@@ -439,7 +439,7 @@ func TestTheIndexOfHolders(t *testing.T) {
 	})
 }
 
-func TestAClientTakesOverAChannelThatTheServerHasGivenIt(t *testing.T) {
+func TestSubscribe_ReplacesServerSubscription(t *testing.T) {
 	fx := newFixture(t)
 	ref, fc := fx.conversation(5, 1, "ann"), fx.open(wire.JSON)
 	fc.connect("ann")

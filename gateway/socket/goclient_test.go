@@ -72,7 +72,7 @@ func testContext(t testing.TB) context.Context {
 	return ctx
 }
 
-func TestOurClientWorksTheSameOverWebSocketAndTCP(t *testing.T) {
+func TestGoClient_SameOnBothTransports(t *testing.T) {
 	for name, url := range transports {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t, rawTCP)
@@ -121,7 +121,7 @@ func TestOurClientWorksTheSameOverWebSocketAndTCP(t *testing.T) {
 	}
 }
 
-func TestOurClientIsRefusedWithAReason(t *testing.T) {
+func TestGoClient_ReportsRefusal(t *testing.T) {
 	fx := newFixture(t, rawTCP)
 	for name, url := range transports {
 		if _, err := client.Dial(testContext(t), client.Config{URL: url(fx)}); err == nil || err.Error() != "the server refused the connection: there is no token (code 101)" {
@@ -138,7 +138,7 @@ func TestOurClientIsRefusedWithAReason(t *testing.T) {
 	}
 }
 
-func TestOurClientRecoversOverRawTCP(t *testing.T) {
+func TestGoClient_RecoversOverTCP(t *testing.T) {
 	fx := newFixture(t, rawTCP)
 	refs := []entity.Ref{entity.Conversation(1, 5), entity.Conversation(1, 6)}
 	for _, ref := range refs {
@@ -170,7 +170,7 @@ func TestOurClientRecoversOverRawTCP(t *testing.T) {
 	second.expectEvents(t, "c:6 #2 three")
 }
 
-func TestOurClientAnswersPings(t *testing.T) {
+func TestGoClient_AnswersPings(t *testing.T) {
 	fx := newFixture(t, rawTCP)
 	session.PingEvery.Set(&fx.policy, 10*time.Minute)
 	session.PongTimeout.Set(&fx.policy, time.Minute) // Tokens live for an hour.
@@ -187,7 +187,7 @@ func TestOurClientAnswersPings(t *testing.T) {
 	}
 }
 
-func TestOurClientGetsTheReasonForADisconnect(t *testing.T) {
+func TestGoClient_ReportsDisconnectReason(t *testing.T) {
 	fx := newFixture(t, rawTCP)
 	c := fx.goClient(t, fx.tcp(), "ann", nil)
 	drained := make(chan error, 1)

@@ -27,7 +27,7 @@ func firstMessage(t testing.TB) []byte {
 	return b[:n]
 }
 
-func TestAbortedTLSHandshakesKeepNobodyOut(t *testing.T) {
+func TestTLS_AbortedHandshakesDoNotBlockClients(t *testing.T) {
 	hello := firstMessage(t)
 	for name, says := range map[string][]byte{"at once": nil, "in the first message": hello[:len(hello)/2], "after it": hello} {
 		t.Run(name, func(t *testing.T) {
@@ -59,7 +59,7 @@ func (c *corkedConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-func TestALargeRequestMayFollowTheHandshakeAtOnce(t *testing.T) {
+func TestTLS_LargeRequestRightAfterHandshake(t *testing.T) {
 	fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = serverTLS(t) })
 	fx.serve()
 	r := fx.bare(fx.server.Addr(HTTP))

@@ -65,7 +65,7 @@ func (r *rawClient) ask(head, body string) (status int, answer string) {
 	return resp.StatusCode, string(b)
 }
 
-func TestOneAddressServesHTTPAndWebSockets(t *testing.T) {
+func TestHTTP_SharesAddressWithWebSockets(t *testing.T) {
 	for name, config := range tlsModes {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) })
@@ -95,7 +95,7 @@ func TestOneAddressServesHTTPAndWebSockets(t *testing.T) {
 	}
 }
 
-func TestAClosedConnectionLeavesNothingBehind(t *testing.T) {
+func TestHTTP_CloseReleasesResources(t *testing.T) {
 	for name, config := range tlsModes {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) })
@@ -117,7 +117,7 @@ func TestAClosedConnectionLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-func TestAnHTTPConnectionThatReturnsIsCountedAtOnce(t *testing.T) {
+func TestHTTP_UpgradedConnectionIsCounted(t *testing.T) {
 	fx := newFixture(t, withHTTP)
 	r := fx.dial()
 	r.write([]byte("POST"))
@@ -134,7 +134,7 @@ func TestAnHTTPConnectionThatReturnsIsCountedAtOnce(t *testing.T) {
 	}
 }
 
-func TestSlowClientsGetAnError(t *testing.T) {
+func TestHTTP_SlowClientGetsError(t *testing.T) {
 	for name, config := range tlsModes {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t, withHTTP, func(c *Config) { c.TLS = config(t) })
@@ -173,7 +173,7 @@ func openFiles(t *testing.T) int {
 	return len(files)
 }
 
-func TestEachAddressHasOnlyItsProtocols(t *testing.T) {
+func TestListen_ServesOnlyConfiguredProtocols(t *testing.T) {
 	fx := newFixture(t, func(c *Config) { c.Listen = append(c.Listen, Listener{"127.0.0.1:0", HTTP}) })
 	fx.serve()
 	if status, _ := fx.dial().ask("GET /", ""); status != wire.StatusUpgradeRequired {
@@ -185,7 +185,7 @@ func TestEachAddressHasOnlyItsProtocols(t *testing.T) {
 	}
 }
 
-func TestAProxyTellsTheClientOfAnHTTPConnection(t *testing.T) {
+func TestProxy_SetsHTTPClientAddress(t *testing.T) {
 	proxies, err := ratelimit.ParseProxies([]string{"127.0.0.1"})
 	if err != nil {
 		t.Fatal(err)
@@ -206,7 +206,7 @@ func TestAProxyTellsTheClientOfAnHTTPConnection(t *testing.T) {
 	}
 }
 
-func TestTokensAreNotAcceptedUnencrypted(t *testing.T) {
+func TestTLS_RequiredForRemoteTokens(t *testing.T) {
 	away := func(netip.Addr) bool { return false }
 	fx := newFixture(t, withHTTP, rawTCP, func(c *Config) { c.isLocal = away })
 	for _, ask := range []string{"GET /", "POST /v1/Messages.Send"} {

@@ -35,7 +35,7 @@ func sendRequest(payload, text string) []byte {
 
 // People paste too much text, and programs cut texts in the middle of an emoji. That must
 // fail only the one call, and not end the session.
-func TestAMistakeCostsOneCall(t *testing.T) {
+func TestInvalidRequest_FailsOneCall(t *testing.T) {
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
 			fx := newFixture(t)
@@ -70,7 +70,7 @@ func TestAMistakeCostsOneCall(t *testing.T) {
 	}
 }
 
-func TestAMistakeCostsOneCallOverTCP(t *testing.T) {
+func TestInvalidRequest_FailsOneCallOverTCP(t *testing.T) {
 	fx := newFixture(t, rawTCP)
 	r := fx.welcomeStream("ann", nil)
 	large := &protocol.Command{Id: 2, Rpc: &protocol.RPCRequest{Method: "Messages.Send", Data: make([]byte, 1000_000)}}

@@ -70,7 +70,7 @@ func (fx *fixture) tryConnect(handshake []byte) bool {
 	return bytes.Contains(b, []byte(`"connect"`))
 }
 
-func TestATrustedProxyTellsTheClientsAddress(t *testing.T) {
+func TestProxy_SetsClientAddress(t *testing.T) {
 	for name, comes := range proxyDialers {
 		t.Run(name, func(t *testing.T) {
 			fx := behindProxy(t, "127.0.0.1")
@@ -86,7 +86,7 @@ func TestATrustedProxyTellsTheClientsAddress(t *testing.T) {
 	}
 }
 
-func TestOnlyTrustedProxiesTellTheClientsAddress(t *testing.T) {
+func TestProxy_UntrustedIsIgnored(t *testing.T) {
 	for name, comes := range proxyDialers {
 		t.Run(name, func(t *testing.T) {
 			fx := behindProxy(t, "192.0.2.0/24")
@@ -101,7 +101,7 @@ func TestOnlyTrustedProxiesTellTheClientsAddress(t *testing.T) {
 }
 
 // Silent connections behind a proxy are replaced like all others.
-func TestANewConnectionBehindAProxyReplacesASilentOneOfItsAddress(t *testing.T) {
+func TestProxy_EvictsIdleConnectionOfSameClient(t *testing.T) {
 	fx := behindProxy(t, "127.0.0.1")
 	silent := func(client string) *rawClient {
 		r := fx.dial()
@@ -123,7 +123,7 @@ func TestANewConnectionBehindAProxyReplacesASilentOneOfItsAddress(t *testing.T) 
 	}
 }
 
-func TestHealthChecksOfAProxy(t *testing.T) {
+func TestProxy_HealthChecks(t *testing.T) {
 	fx := behindProxy(t, "127.0.0.1")
 	local := []byte("\r\n\r\n\x00\r\nQUIT\n\x20\x00\x00\x00")
 	for range 5 { // The proxy itself has no limit.

@@ -122,7 +122,7 @@ func (s *sdkClient) connect(t testing.TB) {
 	}
 }
 
-func TestClient(t *testing.T) {
+func TestSDK_SendsAndReceives(t *testing.T) {
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
 			fx := c.server(t)
@@ -170,7 +170,7 @@ func TestClient(t *testing.T) {
 	}
 }
 
-func TestRecovery(t *testing.T) {
+func TestSDK_Recovers(t *testing.T) {
 	const messages, cuts = 2000, 4
 	for _, c := range clients {
 		t.Run(c.name, func(t *testing.T) {
@@ -211,7 +211,7 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-func TestNotRecovered(t *testing.T) {
+func TestSDK_ReportsFailedRecovery(t *testing.T) {
 	fx := newFixture(t)
 	ref := entity.Conversation(1, 5)
 	fx.log(ref, "ann")
@@ -245,7 +245,7 @@ func TestNotRecovered(t *testing.T) {
 	}
 }
 
-func TestInvalidToken(t *testing.T) {
+func TestSDK_InvalidToken(t *testing.T) {
 	fx := newFixture(t)
 	s := fx.sdk(centrifuge.NewJsonClient, "json", "")
 	s.connect(t)

@@ -14,7 +14,7 @@ import (
 	"kith/gateway/wire"
 )
 
-func TestHandshake(t *testing.T) {
+func TestWebSocket_Handshake(t *testing.T) {
 	fx := newFixture(t, func(c *Config) { c.Origins = []string{"https://good.example"} })
 	header := func(h string) string { return request + h + "\r\n\r\n" }
 	for name, c := range map[string]struct {
@@ -46,7 +46,7 @@ func TestHandshake(t *testing.T) {
 	}
 }
 
-func TestBytes(t *testing.T) {
+func TestWebSocket_Framing(t *testing.T) {
 	fx := newFixture(t)
 	connect := frame(wire.Text, `{"id":1,"connect":{"token":"ann"}}`)
 	t.Run("frames that come with the handshake are not lost", func(t *testing.T) {
@@ -102,7 +102,7 @@ func TestBytes(t *testing.T) {
 	})
 }
 
-func TestBadFrames(t *testing.T) {
+func TestWebSocket_BadFrames(t *testing.T) {
 	fx := newFixture(t)
 	session.PingEvery.Set(&fx.policy, time.Hour) // The clock is moved, and no client must be pinged.
 	good := fx.welcome("good", "")
@@ -160,7 +160,7 @@ func TestBadFrames(t *testing.T) {
 	}
 }
 
-func TestSilence(t *testing.T) {
+func TestWebSocket_Timeouts(t *testing.T) {
 	fx := newFixture(t)
 	silent, upgraded := fx.dial(), fx.upgrade()
 	half := fx.dial()
@@ -176,7 +176,7 @@ func TestSilence(t *testing.T) {
 	}
 }
 
-func TestSlowReader(t *testing.T) {
+func TestWebSocket_SlowReader(t *testing.T) {
 	fx := newFixture(t, func(c *Config) { c.SendBufferBytes = 8 << 10 })
 	session.OutQueueBytes.Set(&fx.policy, 64<<10)
 	session.PingEvery.Set(&fx.policy, time.Hour)
@@ -207,7 +207,7 @@ func TestSlowReader(t *testing.T) {
 	}
 }
 
-func TestConnectionCap(t *testing.T) {
+func TestLimits_MaxConnections(t *testing.T) {
 	fx := newFixture(t, func(c *Config) { c.MaxConnections = 2 })
 	fx.welcome("ann", "")
 	b := fx.welcome("bob", "")
@@ -243,7 +243,7 @@ func TestConfig(t *testing.T) {
 	}
 }
 
-func TestRun(t *testing.T) {
+func TestServer_Run(t *testing.T) {
 	t.Run("an engine that stops unexpectedly is an error", func(t *testing.T) {
 		fx := newFixture(t)
 		fx.welcome("ann", "")
@@ -293,7 +293,7 @@ func TestRun(t *testing.T) {
 	})
 }
 
-func TestDrain(t *testing.T) {
+func TestWebSocket_Drain(t *testing.T) {
 	fx := newFixture(t)
 	var all []*rawClient
 	for i := range 20 {

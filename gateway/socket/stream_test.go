@@ -108,7 +108,7 @@ func (r *rawClient) readDisconnect() uint32 {
 	}
 }
 
-func TestStreamBytes(t *testing.T) {
+func TestStream_Framing(t *testing.T) {
 	fx := newFixture(t, rawTCP)
 	t.Run("data may arrive byte by byte", func(t *testing.T) {
 		r := fx.stream()
@@ -159,7 +159,7 @@ func TestStreamBytes(t *testing.T) {
 	})
 }
 
-func TestStreamPings(t *testing.T) {
+func TestStream_Pings(t *testing.T) {
 	fx := newFixture(t, rawTCP)
 	session.PingEvery.Set(&fx.policy, 10*time.Minute)
 	session.PongTimeout.Set(&fx.policy, time.Minute) // Tokens live for an hour.
@@ -188,7 +188,7 @@ func TestStreamPings(t *testing.T) {
 	}
 }
 
-func TestBadStreams(t *testing.T) {
+func TestStream_BadFrames(t *testing.T) {
 	fx := newFixture(t, rawTCP)
 	session.PingEvery.Set(&fx.policy, time.Hour)
 	good := fx.welcomeStream("good", nil)
@@ -259,7 +259,7 @@ func TestBadStreams(t *testing.T) {
 	}
 }
 
-func TestAConnectionIsClosedAfterItsDisconnect(t *testing.T) {
+func TestStream_ClosesAfterDisconnect(t *testing.T) {
 	fx := newFixture(t, rawTCP)
 	r := fx.welcomeStream("ann", nil)
 	r.command(pingOf(0))
@@ -274,7 +274,7 @@ func TestAConnectionIsClosedAfterItsDisconnect(t *testing.T) {
 	waitFor(t, "the end of the connection", func() bool { return fx.server.Connections() == 0 })
 }
 
-func TestStreamSilence(t *testing.T) {
+func TestStream_Timeouts(t *testing.T) {
 	fx := newFixture(t, rawTCP)
 	silent, half := fx.stream(), fx.stream()
 	half.write(encoded(connectAs("ann"))[:3])
@@ -287,7 +287,7 @@ func TestStreamSilence(t *testing.T) {
 	}
 }
 
-func TestSlowStream(t *testing.T) {
+func TestStream_SlowReader(t *testing.T) {
 	fx := newFixture(t, rawTCP, func(c *Config) { c.SendBufferBytes = 8 << 10 })
 	session.OutQueueBytes.Set(&fx.policy, 64<<10)
 	session.PingEvery.Set(&fx.policy, time.Hour)
@@ -318,7 +318,7 @@ func TestSlowStream(t *testing.T) {
 	}
 }
 
-func TestWebSocketsAndTCPShareTheirLimits(t *testing.T) {
+func TestLimits_SharedByTransports(t *testing.T) {
 	t.Run("in all", func(t *testing.T) {
 		fx := newFixture(t, rawTCP, func(c *Config) { c.MaxConnections = 2 })
 		fx.welcome("ann", "")
@@ -378,7 +378,7 @@ func TestWebSocketsAndTCPShareTheirLimits(t *testing.T) {
 	})
 }
 
-func TestEachLoopListensAtAllAddresses(t *testing.T) {
+func TestListen_EachLoopHasAllAddresses(t *testing.T) {
 	const loops = 2
 	fx := newFixture(t, rawTCP, func(c *Config) { c.Loops = loops })
 	table, err := os.ReadFile("/proc/net/tcp")
@@ -392,7 +392,7 @@ func TestEachLoopListensAtAllAddresses(t *testing.T) {
 	}
 }
 
-func TestAListenerIsFoundByAnySpellingOfItsAddress(t *testing.T) {
+func TestListen_NormalizesAddresses(t *testing.T) {
 	for listen, dial := range map[string]string{
 		"127.0.0.1:0": "127.0.0.1", "localhost:0": "localhost", ":0": "127.0.0.1", "0.0.0.0:0": "127.0.0.1", "[::1]:0": "::1",
 	} {
@@ -431,7 +431,7 @@ func TestAListenerIsFoundByAnySpellingOfItsAddress(t *testing.T) {
 	}
 }
 
-func TestDrainOfStreams(t *testing.T) {
+func TestStream_Drain(t *testing.T) {
 	fx := newFixture(t, rawTCP)
 	var all []*rawClient
 	for i := range 20 {

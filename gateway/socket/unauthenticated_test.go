@@ -27,7 +27,7 @@ func waitFor(t *testing.T, what string, done func() bool) {
 	}
 }
 
-func TestEachLoopAcceptsItsOwnConnections(t *testing.T) {
+func TestListen_EachLoopAccepts(t *testing.T) {
 	const loops, connections = 2, 200
 	fx := newFixture(t, func(c *Config) { c.Loops = loops })
 	table, err := os.ReadFile("/proc/net/tcp")
@@ -48,7 +48,7 @@ func TestEachLoopAcceptsItsOwnConnections(t *testing.T) {
 	}
 }
 
-func TestAnAddressThatAnotherServerHasIsAnError(t *testing.T) {
+func TestListen_AddressInUse(t *testing.T) {
 	fx := newFixture(t)
 	s, err := New(Config{Hub: fx.hub, Listen: []Listener{{fx.addr(), WebSocket}}}) // Its sockets would share theirs.
 	if err != nil {
@@ -60,7 +60,7 @@ func TestAnAddressThatAnotherServerHasIsAnError(t *testing.T) {
 	fx.hub.SetFlusher(fx.server)
 }
 
-func TestEveryKindOfAddressCanBeListenedOn(t *testing.T) {
+func TestListen_AllAddressKinds(t *testing.T) {
 	for listen, dial := range map[string]string{":0": "127.0.0.1", "0.0.0.0:0": "127.0.0.1", "localhost:0": "localhost", "[::1]:0": "::1"} {
 		if ln, err := net.Listen("tcp", net.JoinHostPort(dial, "0")); err != nil {
 			t.Logf("%s: there is no such address here: %v", dial, err)
@@ -82,7 +82,7 @@ func TestEveryKindOfAddressCanBeListenedOn(t *testing.T) {
 	}
 }
 
-func TestOneAddressCannotUseAllConnections(t *testing.T) {
+func TestLimits_PerAddress(t *testing.T) {
 	fx := newFixture(t, func(c *Config) { c.MaxPerAddress, c.addressOf = 2, ratelimit.AddressOf })
 	fx.welcome("ann", "")
 	second := fx.welcome("ann", "")
@@ -103,7 +103,7 @@ func TestOneAddressCannotUseAllConnections(t *testing.T) {
 	fx.welcome("ann", "")
 }
 
-func TestLoopbackHasNoLimit(t *testing.T) {
+func TestLimits_LoopbackIsExempt(t *testing.T) {
 	for ip, want := range map[string]netip.Prefix{
 		"127.0.0.1": {}, "127.1.2.3": {}, "::1": {},
 		"192.0.2.7": netip.MustParsePrefix("192.0.2.7/32"), "2001:db8::7": netip.MustParsePrefix("2001:db8::/64"),
@@ -114,7 +114,7 @@ func TestLoopbackHasNoLimit(t *testing.T) {
 	}
 }
 
-func TestUnauthenticatedConnectionsMakeRoom(t *testing.T) {
+func TestUnauthenticated_AreEvicted(t *testing.T) {
 	fx := newFixture(t, func(c *Config) { c.MaxUnauthenticated, c.Loops = 2, 1 })
 	for i := range 4 {
 		fx.welcome(fmt.Sprint("user", i), "") // Authenticated connections do not count.
@@ -152,7 +152,7 @@ func (fx *fixture) flood(to net.Addr, addresses, each int, says []byte) {
 	}
 }
 
-func TestSilentConnectionsDoNotKeepClientsOut(t *testing.T) {
+func TestUnauthenticated_DoNotBlockClients(t *testing.T) {
 	limits := map[string]func(*Config){
 		"unauthenticated": func(c *Config) { c.MaxUnauthenticated = 40 },
 		"in all":          func(c *Config) { c.MaxConnections = 40 },
@@ -188,7 +188,7 @@ func TestSilentConnectionsDoNotKeepClientsOut(t *testing.T) {
 	}
 }
 
-func TestUnauthenticatedConnectionsShareABudgetOfBytes(t *testing.T) {
+func TestUnauthenticated_ShareMemoryBudget(t *testing.T) {
 	fx := newFixture(t, func(c *Config) { c.MaxUnauthenticatedBytes = 10 << 10 })
 	long := fmt.Sprintf(`{"id":1,"connect":{"token":"ann","data":{"app":%q}}}`, strings.Repeat("x", maxBytesUnderPressure))
 	known := fx.welcome("known", "")
@@ -222,7 +222,7 @@ func TestUnauthenticatedConnectionsShareABudgetOfBytes(t *testing.T) {
 	waitFor(t, "the bytes of the fragments", func() bool { return fx.server.unauthenticatedBytes.Load() >= 15<<10 })
 }
 
-func TestPings(t *testing.T) {
+func TestWebSocket_Pings(t *testing.T) {
 	fx := newFixture(t)
 	session.PingEvery.Set(&fx.policy, time.Hour) // The clock is moved, and no client must be pinged.
 	t.Run("of pings that arrive together, the last is answered", func(t *testing.T) {

@@ -36,7 +36,7 @@ func unframe(t *testing.T, p Protocol, b []byte) []byte {
 	return b[size:]
 }
 
-func TestFrameSaysTheSameInEveryDialect(t *testing.T) {
+func TestFrame_SameInEveryDialect(t *testing.T) {
 	e := anEvent()
 	body := must(proto.Marshal(e.Body))
 	var f Frame
@@ -75,7 +75,7 @@ type panickingBody struct{ entity.Message }
 
 func (panickingBody) ProtoReflect() protoreflect.Message { panic("a bug") }
 
-func TestEventThatCannotBeEncodedIsUnreadableAtItsSeq(t *testing.T) {
+func TestFrame_UnencodableEventKeepsSeq(t *testing.T) {
 	sent := &entity.EventType{Number: 0x30, Name: "GroupCreated", Class: pb.Class_CHANGE}
 	for name, e := range map[string]*entity.Event{
 		"a row that could not be read": {Seq: 7, At: 8, By: "alice", Type: sent},
@@ -100,7 +100,7 @@ func TestEventThatCannotBeEncodedIsUnreadableAtItsSeq(t *testing.T) {
 	}
 }
 
-func TestASignalIsAMessageThatNamesItsChannel(t *testing.T) {
+func TestFrame_SignalNamesChannel(t *testing.T) {
 	e := anEvent()
 	e.Seq = 0
 	body := must(proto.Marshal(e.Body))
@@ -117,7 +117,7 @@ func TestASignalIsAMessageThatNamesItsChannel(t *testing.T) {
 	}
 }
 
-func TestResult(t *testing.T) {
+func TestDialect_AppendResult(t *testing.T) {
 	reply := &pb.SendResponse{Seq: 5, At: 1 << 40}
 	for _, d := range dialects {
 		dst := must(d.AppendResult([]byte("before"), 300, reply))
@@ -158,7 +158,7 @@ func TestDialect(t *testing.T) {
 	}
 }
 
-func TestFanOutAllocatesNothing(t *testing.T) {
+func TestFrame_FanOutDoesNotAllocate(t *testing.T) {
 	var f Frame
 	var out []byte
 	e, reply := anEvent(), &pb.SendResponse{Seq: 5, At: 6}

@@ -30,7 +30,7 @@ func payloadTypes() (all []protoreflect.MessageType) {
 	return all
 }
 
-func TestEveryMessageCanBePayload(t *testing.T) {
+func TestPayload_SupportsEveryMessage(t *testing.T) {
 	types := payloadTypes()
 	if len(types) < 50 {
 		t.Fatalf("only %d messages are registered", len(types))
@@ -71,7 +71,7 @@ func TestAppendJSON(t *testing.T) {
 	}
 }
 
-func TestAppendJSONOfEvents(t *testing.T) {
+func TestAppendJSON_Events(t *testing.T) {
 	body := must(proto.Marshal(&pb.MessageRevoked{Seq: 4}))
 	for _, c := range []struct {
 		e    *pb.Event
@@ -96,7 +96,7 @@ func TestAppendJSONOfEvents(t *testing.T) {
 	}
 }
 
-func TestAppendJSONRefuses(t *testing.T) {
+func TestAppendJSON_Errors(t *testing.T) {
 	for name, m := range map[string]proto.Message{
 		"invalid UTF-8":        &pb.GroupCreated{Name: "a\xffb"},
 		"half a surrogate":     &pb.GroupCreated{Name: "\xed\xa0\x80"},
@@ -176,7 +176,7 @@ func hasEvent(d protoreflect.MessageDescriptor) bool {
 	return false
 }
 
-func TestAppendJSONIsReadByAll(t *testing.T) {
+func TestAppendJSON_RoundTrip(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, mt := range payloadTypes() {
 		for range 50 {
@@ -206,7 +206,7 @@ func TestAppendJSONIsReadByAll(t *testing.T) {
 	}
 }
 
-func TestUnmarshalJSONTakes(t *testing.T) {
+func TestUnmarshalJSON_Valid(t *testing.T) {
 	for in, want := range map[string]proto.Message{
 		`{"conversation_id":"12","requestId":"r"}`:                       &pb.SendRequest{ConversationId: 12, RequestId: "r"},
 		`{"conversationId":12.000,"content":null}`:                       &pb.SendRequest{ConversationId: 12},
@@ -231,7 +231,7 @@ func TestUnmarshalJSONTakes(t *testing.T) {
 	}
 }
 
-func TestUnmarshalJSONRefuses(t *testing.T) {
+func TestUnmarshalJSON_Invalid(t *testing.T) {
 	for in, want := range map[string]string{
 		``:                                 `the request must be a JSON object`,
 		`[]`:                               `the request must be an object`,
@@ -280,7 +280,7 @@ func TestUnmarshalJSONRefuses(t *testing.T) {
 	}
 }
 
-func TestUnmarshalProtoRefuses(t *testing.T) {
+func TestUnmarshalProto_Invalid(t *testing.T) {
 	var refusal *entity.Error
 	for name, in := range map[string][]byte{
 		"half a field":  {0x08},
@@ -300,7 +300,7 @@ func appendUnchecked(m interface{ MarshalVT() ([]byte, error) }) ([]byte, error)
 	return m.MarshalVT()
 }
 
-func TestPayloadsSayTheSame(t *testing.T) {
+func TestPayload_EncodingsAgree(t *testing.T) {
 	for _, p := range []Payload{JSONPayload, ProtoPayload} {
 		var got pb.SendRequest
 		if err := p.Unmarshal(must(p.Append(nil, aSend())), &got); err != nil || !proto.Equal(&got, aSend()) {

@@ -57,9 +57,9 @@ func lists(d protoreflect.MessageDescriptor, open, end string, wrap func([]byte)
 	}
 }
 
-// TestLongListsAreRefusedBeforeTheyAreAllocated tries every list of every method, so
+// TestUnmarshalRequest_RejectsLongListsBeforeAllocating tries every list of every method, so
 // that it also covers methods that are added later.
-func TestLongListsAreRefusedBeforeTheyAreAllocated(t *testing.T) {
+func TestUnmarshalRequest_RejectsLongListsBeforeAllocating(t *testing.T) {
 	registry := must(entity.New(feature.All...))
 	found := 0
 	for _, m := range registry.Methods() {
@@ -85,9 +85,9 @@ func TestLongListsAreRefusedBeforeTheyAreAllocated(t *testing.T) {
 	}
 }
 
-// TestTheSizeOfARequestIsThatInMemory checks that UnmarshalRequest estimates memory
+// TestUnmarshalRequest_ReportsMemorySize checks that UnmarshalRequest estimates memory
 // roughly, and that it accepts a request as large as the features allow.
-func TestTheSizeOfARequestIsThatInMemory(t *testing.T) {
+func TestUnmarshalRequest_ReportsMemorySize(t *testing.T) {
 	req := aSend()
 	text := req.Content.GetText()
 	text.Text = strings.Repeat("x", 20<<10)
@@ -108,7 +108,7 @@ func TestTheSizeOfARequestIsThatInMemory(t *testing.T) {
 	}
 }
 
-func TestOnlyAContentMayHaveUnknownFieldsAndOnlyAFew(t *testing.T) {
+func TestUnmarshalRequest_LimitsUnknownFields(t *testing.T) {
 	for name, c := range map[string]struct {
 		part     func(*pb.SendRequest) proto.Message
 		fields   int

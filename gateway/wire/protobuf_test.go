@@ -67,7 +67,7 @@ func protoCases() map[int]string {
 	}
 }
 
-func TestInvalidUTF8IsNeitherReadNorWritten(t *testing.T) {
+func TestProtobuf_RejectsInvalidUTF8(t *testing.T) {
 	bad := aSend()
 	bad.RequestId = "r\xff"
 	if out, err := appendProto(nil, bad); err == nil {

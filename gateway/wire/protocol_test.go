@@ -45,7 +45,7 @@ var served = []*protocol.Command{
 	{Id: 1<<32 - 1, Ping: &protocol.PingRequest{}},
 }
 
-func TestCommandsOfSDKs(t *testing.T) {
+func TestCommands_FromSDKs(t *testing.T) {
 	for _, p := range bothProtocols {
 		for _, want := range served {
 			got, err := commands(p, must(appendCommand(nil, p, want)))
@@ -67,7 +67,7 @@ func TestCommandsOfSDKs(t *testing.T) {
 	}
 }
 
-func TestCommandOwnsItsMemory(t *testing.T) {
+func TestCommands_OwnTheirMemory(t *testing.T) {
 	for _, p := range bothProtocols {
 		message := must(appendCommand(nil, p, served[1]))
 		got := must(commands(p, message))
@@ -78,7 +78,7 @@ func TestCommandOwnsItsMemory(t *testing.T) {
 	}
 }
 
-func TestUnservedCommands(t *testing.T) {
+func TestCommands_Unsupported(t *testing.T) {
 	for _, want := range []*protocol.Command{
 		{Id: 1, Publish: &protocol.PublishRequest{Channel: "c:1", Data: []byte(`{}`)}},
 		{Id: 1, Presence: &protocol.PresenceRequest{Channel: "c:1"}},
@@ -103,9 +103,9 @@ func TestUnservedCommands(t *testing.T) {
 	}
 }
 
-// TestJSONCommandsAsSent has commands as real SDKs send them: centrifuge 5.8.0 and
+// TestCommands_RecordedJSON has commands as real SDKs send them: centrifuge 5.8.0 and
 // centrifuge-go 0.10.10.
-func TestJSONCommandsAsSent(t *testing.T) {
+func TestCommands_RecordedJSON(t *testing.T) {
 	for in, want := range map[string]*protocol.Command{
 		`{"connect":{"token":"t","name":"js"},"id":1}`:                       {Id: 1, Connect: &protocol.ConnectRequest{Token: "t", Name: "js"}},
 		`{"id":1,"connect":{"token":"","data":null,"flag":3,"headers":{}}}`:  {Id: 1, Connect: &protocol.ConnectRequest{}},
@@ -123,7 +123,7 @@ func TestJSONCommandsAsSent(t *testing.T) {
 	}
 }
 
-func TestMalformedCommands(t *testing.T) {
+func TestCommands_Malformed(t *testing.T) {
 	for _, in := range []string{
 		"", "\n", "{}\n\n{}", "x", "{", "[]", "null", `{"id":-1}`, `{"id":4294967296}`, `{"id":1.5}`, `{"id":"1"}`, `{"id":01}`,
 		`{"id":1}}`, `{"id":1} {}`, `{"id":1,}`, `{id:1}`, `{"rpc":[]}`, `{"rpc":{"method":1}}`, `{"rpc":{"method":"x","data":}}`,
@@ -149,7 +149,7 @@ func TestMalformedCommands(t *testing.T) {
 	}
 }
 
-func TestCommandLimits(t *testing.T) {
+func TestCommands_Limits(t *testing.T) {
 	subs := map[string]*protocol.SubscribeRequest{}
 	for i := range MaxSubs + 1 {
 		subs[fmt.Sprint("c:", i)] = &protocol.SubscribeRequest{}
@@ -268,10 +268,10 @@ var coldReplies = []*protocol.Reply{
 	{Push: &protocol.Push{Disconnect: &protocol.Disconnect{Code: 3000, Reason: "restart", Reconnect: true}}},
 }
 
-// TestRepliesHaveTheLibrarysSize compares the size of the protobuf that reply.go writes
+// TestReplies_MatchLibrarySize compares the size of the protobuf that reply.go writes
 // with the size that the library writes. This shows whether a field is written twice or
 // unnecessarily.
-func TestRepliesHaveTheLibrarysSize(t *testing.T) {
+func TestReplies_MatchLibrarySize(t *testing.T) {
 	data := []byte(`{}`)
 	for _, c := range []struct {
 		got  []byte

@@ -23,7 +23,7 @@ const (
 	fromV6 = "21 21 0024 20010db8000000000000000000000005 20010db8000000000000000000000001 1267 1f40"
 )
 
-func TestParsePreamble(t *testing.T) {
+func TestParseProxyHeader(t *testing.T) {
 	cases := []struct {
 		name   string
 		rest   string

@@ -46,9 +46,9 @@ func decodeChunks(t *testing.T, p Protocol, stream []byte, chunk int) (ids []uin
 	return ids, after, kept
 }
 
-// TestOversizeMessagesAreSkipped checks that the decoder keeps only the command ids of a
+// TestSkip_OversizeMessages checks that the decoder keeps only the command ids of a
 // message that is too large, no matter how it is split, and reads the message after it.
-func TestOversizeMessagesAreSkipped(t *testing.T) {
+func TestSkip_OversizeMessages(t *testing.T) {
 	paste := []byte(`{"conversation_id":5,"id":77,"content":{"text":{"text":"` + strings.Repeat(`\"id\":8,{[ \\`, 9000) + `"}}}`)
 	for _, p := range []Protocol{JSON, Protobuf, Stream} {
 		large := must(appendCommand(nil, p, rpc(300, "Messages.Send", paste)))
@@ -86,7 +86,7 @@ func TestOversizeMessagesAreSkipped(t *testing.T) {
 
 // SDKs write the members of a command in any order. jsonIDScanner must find the same id as
 // the parser.
-func TestIDsAreFoundAsTheyAreParsed(t *testing.T) {
+func TestSkip_FindsSameIDsAsParser(t *testing.T) {
 	pad := strings.Repeat(" ", testLimit)
 	for _, message := range []string{
 		`{"rpc":{"id":5,"data":{"id":6}},"id":7}`,
@@ -105,7 +105,7 @@ func TestIDsAreFoundAsTheyAreParsed(t *testing.T) {
 	}
 }
 
-func TestOversizeMessagesWithoutIDsEndTheConnection(t *testing.T) {
+func TestSkip_ClosesConnectionWithoutIDs(t *testing.T) {
 	pad := strings.Repeat(" ", testLimit)
 	many := strings.Repeat(`{"id":1}`+"\n", MaxCommands+1)
 	for name, stream := range map[string][]byte{
@@ -129,7 +129,7 @@ func TestOversizeMessagesWithoutIDsEndTheConnection(t *testing.T) {
 
 // A client may cut a text in the middle of an emoji. At most the request with that text may
 // fail.
-func TestHalfAnEmojiDoesNotEndTheConnection(t *testing.T) {
+func TestCommands_AcceptLoneSurrogate(t *testing.T) {
 	for name, c := range map[string]struct {
 		p       Protocol
 		message []byte

@@ -74,7 +74,7 @@ var streamCases = []struct {
 	{name: "an overlong one, after a frame", stream: []byte{1, 'x', 0x81, 0}, frames: 1, code: badCommand},
 }
 
-func TestFramesOfAStream(t *testing.T) {
+func TestStream_Frames(t *testing.T) {
 	for _, c := range streamCases {
 		t.Run(c.name, func(t *testing.T) {
 			for _, chunks := range [][]int{{len(c.stream)}, {1}, {2, 5}} {
@@ -95,7 +95,7 @@ func TestFramesOfAStream(t *testing.T) {
 	}
 }
 
-func TestAnnouncedFramesAllocateNothing(t *testing.T) {
+func TestStream_LengthPrefixDoesNotAllocate(t *testing.T) {
 	whole := append(delimited(64<<10), delimited(5)...)
 	for _, stream := range [][]byte{whole, whole[:100], binary.AppendUvarint(nil, 1<<40)} {
 		next := func() {
@@ -118,7 +118,7 @@ func TestAnnouncedFramesAllocateNothing(t *testing.T) {
 }
 
 // Each frame from a client contains one command, as on a WebSocket.
-func TestAFrameIsACommand(t *testing.T) {
+func TestStream_OneCommandPerFrame(t *testing.T) {
 	for _, want := range served {
 		stream := must(appendCommand(nil, Stream, want))
 		frame, n, err := NextDelimited(append(stream, 0), 64<<10)
@@ -135,13 +135,13 @@ func TestAFrameIsACommand(t *testing.T) {
 	}
 }
 
-func TestAPingIsOneByte(t *testing.T) {
+func TestStream_PingIsOneByte(t *testing.T) {
 	if got := Stream.Close(Stream.AppendPing(Stream.Open(nil)), 0); !bytes.Equal(got, []byte{0}) {
 		t.Errorf("a ping is %x, want 00", got)
 	}
 }
 
-func TestTheLastFrameSaysWhy(t *testing.T) {
+func TestStream_LastFrameHasReason(t *testing.T) {
 	for _, p := range []Protocol{JSON, Protobuf} {
 		if got, want := p.AppendEnd([]byte("x"), 3008, "slow"), AppendClose([]byte("x"), 3008, "slow"); !bytes.Equal(got, want) {
 			t.Errorf("%v ends with %x, want %x", p, got, want)
@@ -154,7 +154,7 @@ func TestTheLastFrameSaysWhy(t *testing.T) {
 	}
 }
 
-func TestAStreamSharesTheBytesOfWebSockets(t *testing.T) {
+func TestStream_SharesWebSocketBytes(t *testing.T) {
 	for _, size := range []int{1, 200, 70_000} { // Their headers differ in size.
 		e := anEvent()
 		e.By = strings.Repeat("x", size)

@@ -64,7 +64,7 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
-func TestUpgradeChoosesProtocol(t *testing.T) {
+func TestUpgrade_ChoosesProtocol(t *testing.T) {
 	cases := []struct {
 		query, offer string
 		want         Protocol
@@ -97,7 +97,7 @@ func TestUpgradeChoosesProtocol(t *testing.T) {
 	}
 }
 
-func TestUpgradeTakes(t *testing.T) {
+func TestUpgrade_Valid(t *testing.T) {
 	for name, req := range map[string]string{
 		"header names in any case":    strings.ReplaceAll(request(goodLine), "Sec-WebSocket-Key", "sec-websocket-KEY"),
 		"a list of connection tokens": request(goodLine, "Connection: keep-alive, UPGRADE"),
@@ -113,7 +113,7 @@ func TestUpgradeTakes(t *testing.T) {
 	}
 }
 
-func TestUpgradeRefuses(t *testing.T) {
+func TestUpgrade_Invalid(t *testing.T) {
 	for name, c := range map[string]struct {
 		req    string
 		status int

@@ -170,7 +170,7 @@ func TestDecoder(t *testing.T) {
 
 func equalMessages(a, b Message) bool { return a.Op == b.Op && bytes.Equal(a.Data, b.Data) }
 
-func TestCloseCodes(t *testing.T) {
+func TestDecoder_CloseCodes(t *testing.T) {
 	good := map[uint16]bool{
 		1000: true, 1001: true, 1002: true, 1003: true, 1007: true, 1008: true, 1009: true, 1010: true, 1011: true,
 		1012: true, 1013: true, 1014: true, 3000: true, 3999: true, 4000: true, 4999: true,
@@ -193,7 +193,7 @@ func TestCloseCodes(t *testing.T) {
 	}
 }
 
-func TestLimitMayChangeBetweenFragments(t *testing.T) {
+func TestDecoder_LimitChangesBetweenFragments(t *testing.T) {
 	var d Decoder
 	if _, _, err := d.Next(begin(Text, strings.Repeat("x", 100)), 100, 100); err != nil {
 		t.Fatal(err)
@@ -207,7 +207,7 @@ func TestLimitMayChangeBetweenFragments(t *testing.T) {
 	}
 }
 
-func TestDecoderHoldsNothingBetweenMessages(t *testing.T) {
+func TestDecoder_HoldsNothingBetweenMessages(t *testing.T) {
 	var d Decoder
 	stream := slices.Concat(begin(Text, "a"), last("b"))
 	m, n, err := d.Next(stream, testLimit, testLimit)
@@ -228,7 +228,7 @@ func TestDecoderHoldsNothingBetweenMessages(t *testing.T) {
 	}
 }
 
-func TestFramesAreWrittenAsTheyAreRead(t *testing.T) {
+func TestAppendFrame_RoundTrip(t *testing.T) {
 	for _, size := range []int{0, 1, 125, 126, 127, 1000, 65535, 65536, 100_000} {
 		payload := bytes.Repeat([]byte{'x'}, size)
 		want := AppendFrame([]byte("before"), Binary, payload)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOnlyTheInternetIsPublic(t *testing.T) {
+func TestIsPublic(t *testing.T) {
 	cases := []struct {
 		address string
 		want    bool

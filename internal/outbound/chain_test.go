@@ -38,7 +38,7 @@ func issue(t *testing.T, name string, by *testCert, address ...net.IP) *testCert
 	return &testCert{c, key}
 }
 
-func TestOnlyOnePathOfAStrangersCertificatesIsTried(t *testing.T) {
+func TestVerify_TriesOneCertificatePath(t *testing.T) {
 	root, here := issue(t, "root", nil), net.IPv4(127, 0, 0, 1)
 	between, decoy := issue(t, "between", root), issue(t, "between", nil)
 	for name, c := range map[string]struct {

@@ -11,7 +11,7 @@ var firstKey, secondKey = bytes.Repeat([]byte("first"), 6), bytes.Repeat([]byte(
 
 func secret(key []byte) string { return secretPrefix + base64.StdEncoding.EncodeToString(key) }
 
-func TestValidateSaysWhatIsWrong(t *testing.T) {
+func TestWebhook_Validate(t *testing.T) {
 	good := Webhook{URL: "https://example.com/hook?key=canary", Secret: secret(firstKey)}
 	with := func(change func(*Webhook)) Webhook {
 		w := good

@@ -11,7 +11,7 @@ import (
 	"kith/internal/workgroup"
 )
 
-func TestAPanicIsLoggedWithoutItsValue(t *testing.T) {
+func TestGroup_LogsPanicWithoutValue(t *testing.T) {
 	var log strings.Builder
 	g := workgroup.New(slog.New(slog.NewTextHandler(&log, nil)))
 	if err := g.Try(func() error { panic("a secret") }); !errors.Is(err, workgroup.ErrPanicked) {
@@ -24,7 +24,7 @@ func TestAPanicIsLoggedWithoutItsValue(t *testing.T) {
 	}
 }
 
-func TestStopWaitsForTheGraceAndBeginsNothing(t *testing.T) {
+func TestGroup_StopWaitsAndRefusesNewWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g, began := workgroup.New(slog.New(slog.DiscardHandler)), time.Now()
 		var served bool

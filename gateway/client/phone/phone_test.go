@@ -13,7 +13,7 @@ import (
 
 var evening = time.Date(2026, 6, 16, 17, 57, 0, 0, time.UTC) // Three minutes before a part ends.
 
-func TestPhonesThatStayTogetherKeepTheSameWord(t *testing.T) {
+func TestPhone_PeersDeriveSameWord(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		minutes int
@@ -52,7 +52,7 @@ func (t tap) Exchange(written []byte) ([]byte, error) {
 	return read, err
 }
 
-func TestWhoeverListensHearsNoWordAndCannotReplayAMeeting(t *testing.T) {
+func TestPhone_ResistsEavesdroppingAndReplay(t *testing.T) {
 	var a, b Phone
 	var heard [][]byte
 	for _, at := range []time.Time{evening, evening.Add(MinContactTime)} {
@@ -73,7 +73,7 @@ func TestWhoeverListensHearsNoWordAndCannotReplayAMeeting(t *testing.T) {
 	}
 }
 
-func TestAPhoneInACrowdKeepsLittle(t *testing.T) {
+func TestPhone_BoundsMemory(t *testing.T) {
 	var me Phone
 	crowd := make([]Phone, 2*maxGreeted)
 	for _, at := range []time.Time{evening, evening.Add(MinContactTime)} {
@@ -97,7 +97,7 @@ func sees(a, b *Phone, at time.Time) (heard [][]byte) {
 	return heard
 }
 
-func TestAPhoneAtAPrivatePlaceNeitherGreetsNorAnswers(t *testing.T) {
+func TestPhone_SilentAtPrivatePlace(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		fixes   []geo.Fix
@@ -131,7 +131,7 @@ func TestAPhoneAtAPrivatePlaceNeitherGreetsNorAnswers(t *testing.T) {
 	}
 }
 
-func TestAGreetingDoesNotCountAtAPlaceThatWasMarkedSince(t *testing.T) {
+func TestPhone_DropsGreetingAtNewPrivatePlace(t *testing.T) {
 	var me, other Phone
 	me.Move(north(0, 20))
 	sees(&me, &other, evening)
@@ -143,7 +143,7 @@ func TestAGreetingDoesNotCountAtAPlaceThatWasMarkedSince(t *testing.T) {
 	}
 }
 
-func TestAPhoneRemembersForTwoWeeksInWhichAreasItHasMetSomebody(t *testing.T) {
+func TestPhone_KeepsAreasForTwoWeeks(t *testing.T) {
 	var me Phone
 	var want []geo.Area
 	noon := evening.Add(-5 * time.Hour)

@@ -35,7 +35,7 @@ func pair(t *testing.T, here, there net.Conn) (server *Conn, client *tls.Conn) {
 	return server, client
 }
 
-func TestCloseDoesNotBlock(t *testing.T) {
+func TestClose_DoesNotBlock(t *testing.T) {
 	for name, busy := range map[string]bool{"idle": false, "during a write": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -64,7 +64,7 @@ func TestCloseDoesNotBlock(t *testing.T) {
 	}
 }
 
-func TestCloseSendsAnAlert(t *testing.T) {
+func TestClose_SendsAlert(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

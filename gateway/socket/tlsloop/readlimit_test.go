@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestAHandshakeTakesFewBytes(t *testing.T) {
+func TestReadLimit_BoundsHandshake(t *testing.T) {
 	here, there := net.Pipe()
 	defer here.Close()
 	go func() {
@@ -23,7 +23,7 @@ func TestAHandshakeTakesFewBytes(t *testing.T) {
 	}
 }
 
-func TestOnlyDataRenewsTheRation(t *testing.T) {
+func TestReadLimit_ResetOnlyByData(t *testing.T) {
 	const sent = 1 << 20
 	here, there := net.Pipe()
 	defer here.Close()

@@ -26,7 +26,7 @@ func newService(t *testing.T, transfers int) *Service {
 }
 
 // The cleaner has one queue, so nobody may have more than one file in it.
-func TestPeopleTakeTurnsAtTheCleaner(t *testing.T) {
+func TestCleaner_UsersTakeTurns(t *testing.T) {
 	s := newService(t, 100)
 	turn := func(ctx context.Context, user uint64) (func(), error) {
 		ut, _, err := s.transfers.begin(entity.Caller{User: "somebody", Number: user})
@@ -52,7 +52,7 @@ func TestPeopleTakeTurnsAtTheCleaner(t *testing.T) {
 	}
 }
 
-func TestAFewPeopleCannotTakeAllTransfers(t *testing.T) {
+func TestTransfers_FewUsersCannotTakeAll(t *testing.T) {
 	s := newService(t, 64)
 	for user := range uint64(8) {
 		for range 100 {
@@ -65,7 +65,7 @@ func TestAFewPeopleCannotTakeAllTransfers(t *testing.T) {
 }
 
 // Addresses cost nothing, so the share of each does not protect anybody.
-func TestVisitorsWithoutAnAccountCannotCrowdOutPeople(t *testing.T) {
+func TestTransfers_VisitorsCannotStarveUsers(t *testing.T) {
 	s := newService(t, 512)
 	var ends []func()
 	for address := range uint64(300) {
@@ -95,7 +95,7 @@ func uploadOf(t *testing.T, s *Service, user uint64) *upload {
 	return u
 }
 
-func TestWhoHasHeldUpOthersWaitsWithTheirNextFile(t *testing.T) {
+func TestCleaner_ThrottlesUserWhoDelaysOthers(t *testing.T) {
 	u := uploadOf(t, newService(t, 100), 1)
 	for range 70 { // Short times add up.
 		u.transfers.chargeDelay(u.who, 100*time.Millisecond)
@@ -110,7 +110,7 @@ func TestWhoHasHeldUpOthersWaitsWithTheirNextFile(t *testing.T) {
 	}
 }
 
-func TestTheTimeOfFilmsCountsAgainstTheirOwner(t *testing.T) {
+func TestCleaner_ChargesVideoTimeToOwner(t *testing.T) {
 	u := uploadOf(t, newService(t, 100), 1)
 	path := filepath.Join(t.TempDir(), "film")
 	film := "\x00\x00\x00\x10ftypisom\x00\x00\x00\x00" + strings.Repeat("\x00\x00\x00\x08free", 1<<20)

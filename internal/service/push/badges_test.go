@@ -30,7 +30,7 @@ func (fx *fixture) listed(user string) (unread uint64) {
 	return unread
 }
 
-func TestTheBadgeIsAlwaysThatOfTheApp(t *testing.T) {
+func TestBadge_MatchesApp(t *testing.T) {
 	fx, rng := newFixture(t, Config{}, nil), rand.New(rand.NewPCG(1, 2))
 	ids := []uint64{fx.direct("bob"), fx.group("bob"), fx.group("bob"), fx.group("bob")}
 	text := pb.TextContent("hello")
@@ -77,7 +77,7 @@ func TestTheBadgeIsAlwaysThatOfTheApp(t *testing.T) {
 	}
 }
 
-func TestABadgeAsksOnlyTheConversationsThatHaveChanged(t *testing.T) {
+func TestBadge_QueriesOnlyChangedConversations(t *testing.T) {
 	const dialogs = 30
 	fx := newFixture(t, Config{}, nil)
 	for i := range dialogs - 1 {
@@ -92,7 +92,7 @@ func TestABadgeAsksOnlyTheConversationsThatHaveChanged(t *testing.T) {
 	}
 }
 
-func TestBadgesThatAreNotUsedAreForgotten(t *testing.T) {
+func TestBadge_UnusedIsEvicted(t *testing.T) {
 	var all badgeCache
 	ann, bob := entity.User(1, "ann"), entity.User(1, "bob")
 	hers, _ := all.of(ann)

@@ -77,7 +77,7 @@ func (r *request) want(t testing.TB, kind, body string) *request {
 	return r
 }
 
-func TestEncryptionGivesTheExampleOfRFC8291(t *testing.T) {
+func TestWebPush_MatchesRFC8291(t *testing.T) {
 	own, err := ecdh.P256().NewPrivateKey(decoded(t, "yfWPiYE-n46HLnH0KqZOF1fJJU3MYrct3AELtAQ-oRw"))
 	must(t, err)
 	body, err := encrypt(subscription(""), own, decoded(t, "DGv6ra1nlYgDCS1FRnbzlw"), []byte("When I grow up, I want to be a watermelon"), 0)
@@ -89,7 +89,7 @@ func TestEncryptionGivesTheExampleOfRFC8291(t *testing.T) {
 	}
 }
 
-func TestABrowserIsNotifiedAndTheNotificationIsTakenBack(t *testing.T) {
+func TestWebPush_SendsAndRetracts(t *testing.T) {
 	s := newFakeProvider(t, true)
 	fx := newFixture(t, Config{InsecureEndpoints: true, Contact: "mailto:help@acme.example"}, s.trusted)
 	fx.register("bob", subscription(s.URL+"/to/bob"))
@@ -126,7 +126,7 @@ func TestABrowserIsNotifiedAndTheNotificationIsTakenBack(t *testing.T) {
 	fx.counted("web_push", accepted, 2)
 }
 
-func TestTheLongestNotificationFitsIntoFourKilobytes(t *testing.T) {
+func TestWebPush_FitsFourKilobytes(t *testing.T) {
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(s.URL))
@@ -142,7 +142,7 @@ func TestTheLongestNotificationFitsIntoFourKilobytes(t *testing.T) {
 	}
 }
 
-func TestAnEndpointThatLeadsInwardIsNeverDialled(t *testing.T) {
+func TestWebPush_NeverDialsPrivateAddress(t *testing.T) {
 	s := newFakeProvider(t, true)
 	fx := newFixture(t, Config{}, nil)
 	for i, host := range []string{"127.0.0.1", "localhost", "[::ffff:127.0.0.1]"} {
@@ -156,7 +156,7 @@ func TestAnEndpointThatLeadsInwardIsNeverDialled(t *testing.T) {
 }
 
 // A transport closes its surplus idle connections only if they speak HTTP/1.1, and users can name any number of hosts.
-func TestEndpointsThatUsersChooseGetNoConnectionsOfHTTP2(t *testing.T) {
+func TestWebPush_NoHTTP2ForUnknownServices(t *testing.T) {
 	s := newFakeProvider(t, true)
 	fx := newFixture(t, Config{}, func(w *Worker) {
 		s.trusted(w)
@@ -169,7 +169,7 @@ func TestEndpointsThatUsersChooseGetNoConnectionsOfHTTP2(t *testing.T) {
 	}
 }
 
-func TestUnknownServicesGetFewNewConnections(t *testing.T) {
+func TestWebPush_LimitsDialsToUnknownServices(t *testing.T) {
 	s, still := newFakeProvider(t, true), time.Now()
 	fx := newFixture(t, Config{}, func(w *Worker) {
 		s.trusted(w)

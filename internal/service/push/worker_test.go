@@ -12,7 +12,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestEachAnswerOfAServiceHasItsOutcome(t *testing.T) {
+func TestWorker_MapsResponsesToOutcomes(t *testing.T) {
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	counts := map[string]float64{}
@@ -55,7 +55,7 @@ func TestEachAnswerOfAServiceHasItsOutcome(t *testing.T) {
 	}
 }
 
-func TestAServiceThatNeverAnswersIsTriedAgainLater(t *testing.T) {
+func TestWorker_RetriesAfterTimeout(t *testing.T) {
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, func(w *Worker) { w.attemptTimeout = time.Millisecond })
 	fx.register("bob", subscription(s.URL))
@@ -66,7 +66,7 @@ func TestAServiceThatNeverAnswersIsTriedAgainLater(t *testing.T) {
 	}
 }
 
-func TestServicesThatHangDelayNobodyElse(t *testing.T) {
+func TestPool_HangingServicesDelayNoOthers(t *testing.T) {
 	well, hanging := newFakeProvider(t, false), newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	members := []string{"bob"}
@@ -86,7 +86,7 @@ func TestServicesThatHangDelayNobodyElse(t *testing.T) {
 	}
 }
 
-func TestTheEndpointsOfOnePersonLeaveRoomForSmallProviders(t *testing.T) {
+func TestPool_OneUserCannotStarveSmallProviders(t *testing.T) {
 	w := newFixture(t, Config{}, nil).worker
 	tenant, got := w.byName["acme"], make(chan string, maxUnproven+1)
 	try := func(user, service string) {
@@ -111,7 +111,7 @@ func TestTheEndpointsOfOnePersonLeaveRoomForSmallProviders(t *testing.T) {
 	}
 }
 
-func TestEndpointsThatHangTakeNoRoomFromKnownProviders(t *testing.T) {
+func TestPool_KnownProvidersKeepCapacity(t *testing.T) {
 	w := newFixture(t, Config{}, nil).worker
 	tenant := w.byName["acme"]
 	for range maxUnproven {
@@ -139,7 +139,7 @@ func TestEndpointsThatHangTakeNoRoomFromKnownProviders(t *testing.T) {
 	}
 }
 
-func TestTheHostsOfEdgeAreOneKnownLane(t *testing.T) {
+func TestPool_EdgeHostsShareOne(t *testing.T) {
 	lane := func(host string) poolKey {
 		return poolKeyOf(1, &pb.PushTarget{Provider: pb.PushAddress_WEB_PUSH, Service: host})
 	}
@@ -153,7 +153,7 @@ func TestTheHostsOfEdgeAreOneKnownLane(t *testing.T) {
 	}
 }
 
-func TestWhatIsGivenUpIsCounted(t *testing.T) {
+func TestWorker_CountsAbandonedNotifications(t *testing.T) {
 	fx := newFixture(t, Config{}, nil)
 	done := make(chan error, 1)
 	fx.worker.Handle(entity.JournalEntry{Ref: entity.User(1, "bob"), Seq: 1, Type: numberOf(&pb.PushGivenUp{})}, func(err error) { done <- err })
@@ -162,7 +162,7 @@ func TestWhatIsGivenUpIsCounted(t *testing.T) {
 	}
 }
 
-func TestSomebodyElsesServerIsNotAskedForEver(t *testing.T) {
+func TestWorker_GivesUpOnUnrelatedServer(t *testing.T) {
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(s.URL))
@@ -177,7 +177,7 @@ func TestSomebodyElsesServerIsNotAskedForEver(t *testing.T) {
 	}
 }
 
-func TestADeviceThatChangesItsServiceLeavesTheLaneOfTheOldOne(t *testing.T) {
+func TestPool_DeviceMovesWithItsService(t *testing.T) {
 	old, other := newFakeProvider(t, false), newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(old.URL))
@@ -196,7 +196,7 @@ func TestADeviceThatChangesItsServiceLeavesTheLaneOfTheOldOne(t *testing.T) {
 	}
 }
 
-func TestABurstBecomesOneNotification(t *testing.T) {
+func TestWorker_CoalescesBurst(t *testing.T) {
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(s.URL))
@@ -212,7 +212,7 @@ func TestABurstBecomesOneNotification(t *testing.T) {
 	fx.counted("web_push", accepted, 2)
 }
 
-func TestAMessageThatIsRevokedOnItsWayIsTakenBack(t *testing.T) {
+func TestWorker_RetractsMessageRevokedInFlight(t *testing.T) {
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(s.URL))
@@ -225,7 +225,7 @@ func TestAMessageThatIsRevokedOnItsWayIsTakenBack(t *testing.T) {
 	s.next().want(t, "take_back", "This message was deleted.").reply(http.StatusCreated, "")
 }
 
-func TestARestartLosesNoNotificationAndRepeatsNone(t *testing.T) {
+func TestWorker_RestartNeitherLosesNorRepeats(t *testing.T) {
 	s := newFakeProvider(t, false)
 	fx := newFixture(t, Config{InsecureEndpoints: true}, nil)
 	fx.register("bob", subscription(s.URL))
@@ -243,7 +243,7 @@ func TestARestartLosesNoNotificationAndRepeatsNone(t *testing.T) {
 	s.next().want(t, show, "after").reply(http.StatusCreated, "")
 }
 
-func TestTheWaitLeavesYoungMessagesToTheNextRound(t *testing.T) {
+func TestWorker_DefersRecentMessages(t *testing.T) {
 	w, now := &Worker{}, time.Now()
 	q := &eventQueue{wait: 3 * time.Hour, events: []event{
 		{seq: 4, sent: true, arrivedAt: now.Add(-3 * time.Hour)}, {seq: 5, arrivedAt: now.Add(-2 * time.Hour)},

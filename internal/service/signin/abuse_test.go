@@ -19,7 +19,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestWhoeverReadsTheStoreFindsNothingToSignInWith(t *testing.T) {
+func TestAbuse_StoreHasNoUsableSecrets(t *testing.T) {
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.SetPasswordRequest{Password: password})
@@ -47,7 +47,7 @@ func TestWhoeverReadsTheStoreFindsNothingToSignInWith(t *testing.T) {
 	fx.app().signIn(annMail).inside(ann, true)
 }
 
-func TestWhoeverGuessesHasFewTriesAndLocksNobodyOut(t *testing.T) {
+func TestAbuse_GuessesAreLimitedWithoutLockout(t *testing.T) {
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.signOut(ann)
@@ -77,7 +77,7 @@ func TestWhoeverGuessesHasFewTriesAndLocksNobodyOut(t *testing.T) {
 	fx.app().signIn(annMail).inside(ann, true)
 }
 
-func TestAFloodEndsBeforeAnythingIsWritten(t *testing.T) {
+func TestAbuse_FloodStopsBeforeWrites(t *testing.T) {
 	for key, next := range map[string]func(fx *fixture, i int) (*app, string){
 		"codes_per_address":   func(fx *fixture, i int) (*app, string) { return fx.app(), fmt.Sprint(i, annMail) },
 		"mail_codes_per_day":  func(fx *fixture, i int) (*app, string) { return fx.stranger(i), fmt.Sprint(i, annMail) },
@@ -99,7 +99,7 @@ func TestAFloodEndsBeforeAnythingIsWritten(t *testing.T) {
 	}
 }
 
-func TestTheNetworksOfOneLineShareTheirCodes(t *testing.T) {
+func TestAbuse_SubnetsShareCodeBudget(t *testing.T) {
 	eve := newFixture(t, "codes_per_address", 1).app()
 	eve.from = netip.MustParseAddr("2001:db8:1:1::1")
 	eve.code(annNumber)
@@ -109,14 +109,14 @@ func TestTheNetworksOfOneLineShareTheirCodes(t *testing.T) {
 	eve.code(annMail)
 }
 
-func TestCodesThatPeopleUseDoNotCloseTheirRange(t *testing.T) {
+func TestAbuse_UsedCodesDoNotExhaustPrefix(t *testing.T) {
 	fx := newFixture(t, "codes_per_prefix", 1)
 	for i := range 3 {
 		fx.app().signIn(fmt.Sprint(annNumber, i))
 	}
 }
 
-func TestWhoeverAsksWhoHasAnAccountGetsOneAnswer(t *testing.T) {
+func TestAbuse_NoAccountEnumeration(t *testing.T) {
 	fx := newFixture(t)
 	fx.app().signIn(annMail).do(&pb.SetPasswordRequest{Password: password})
 	fx.advance(day)
@@ -134,7 +134,7 @@ func TestWhoeverAsksWhoHasAnAccountGetsOneAnswer(t *testing.T) {
 	}
 }
 
-func TestWhoeverNamesAnAddressFirstHasNothing(t *testing.T) {
+func TestAbuse_NoAddressSquatting(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true)
 	eve := fx.stranger(1).signIn("eve@example.org")
 	eve.refused(&pb.AddCredentialRequest{Proof: wrong(eve.code(annMail))}, entity.Denied)
@@ -143,7 +143,7 @@ func TestWhoeverNamesAnAddressFirstHasNothing(t *testing.T) {
 	fx.app().signIn(annMail).inside(eve, false)
 }
 
-func TestARecycledNumberOpensNoAccountThatWasIdle(t *testing.T) {
+func TestRecycledNumber_CannotOpenIdleAccount(t *testing.T) {
 	fx := newFixture(t)
 	ann := fx.app().signIn(annNumber)
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(annMail)})
@@ -162,7 +162,7 @@ func TestARecycledNumberOpensNoAccountThatWasIdle(t *testing.T) {
 	}
 }
 
-func TestTheOwnDeviceOpensAnIdleAccountWithItsNumber(t *testing.T) {
+func TestRecycledNumber_KnownDeviceOpensIdleAccount(t *testing.T) {
 	fx := newFixture(t)
 	ann := fx.app().signIn(annNumber)
 	before := *ann
@@ -170,7 +170,7 @@ func TestTheOwnDeviceOpensAnIdleAccountWithItsNumber(t *testing.T) {
 	ann.signIn(annNumber).inside(&before, true)
 }
 
-func TestARecycledNumberNeverGetsPastASecondFactor(t *testing.T) {
+func TestRecycledNumber_CannotBypassSecondFactor(t *testing.T) {
 	fx := newFixture(t)
 	ann, eve := fx.app().signIn(annNumber), fx.stranger(1).signIn("eve@example.org")
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -184,7 +184,7 @@ func TestARecycledNumberNeverGetsPastASecondFactor(t *testing.T) {
 	eve.list() // She has an account of her own.
 }
 
-func TestAStolenRefreshTokenEndsItsDevice(t *testing.T) {
+func TestRefresh_ReuseSignsOutDevice(t *testing.T) {
 	fx := newFixture(t)
 	refresh := func(id, token string) *pb.RefreshRequest {
 		return &pb.RefreshRequest{RequestId: id, RefreshToken: token}
@@ -211,7 +211,7 @@ func TestAStolenRefreshTokenEndsItsDevice(t *testing.T) {
 	}
 }
 
-func TestStrangersCannotUseUpTheCodesOfTheOwner(t *testing.T) {
+func TestAbuse_CannotExhaustOwnersCodes(t *testing.T) {
 	fx := newFixture(t, "codes_per_prefix", 1)
 	ann, laptop := fx.app().signIn(annNumber), fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -231,7 +231,7 @@ func TestStrangersCannotUseUpTheCodesOfTheOwner(t *testing.T) {
 	}
 }
 
-func TestWhenStrangersHaveUsedUpTheCodesALongOneStillWorks(t *testing.T) {
+func TestAbuse_LongCodeWorksAfterExhaustion(t *testing.T) {
 	fx := newFixture(t)
 	ann, laptop := fx.app().signIn(annNumber), fx.app()
 	fx.advance(day)
@@ -262,7 +262,7 @@ func TestWhenStrangersHaveUsedUpTheCodesALongOneStillWorks(t *testing.T) {
 	laptop.refused(with(p), entity.Denied)
 }
 
-func TestLongCodesAreFewToo(t *testing.T) {
+func TestAbuse_LongCodesAreLimited(t *testing.T) {
 	fx := newFixture(t, "codes_per_day", 1)
 	fx.stranger(0).code(annNumber)
 	for i := range 6 {
@@ -273,7 +273,7 @@ func TestLongCodesAreFewToo(t *testing.T) {
 	fx.stranger(7).refused(&pb.SendCodeRequest{To: annNumber}, entity.Exhausted)
 }
 
-func TestAnsweredCodesKeepNobodyOutForMoreThanAnHour(t *testing.T) {
+func TestAbuse_LockoutEndsWithinHour(t *testing.T) {
 	fx := newFixture(t, "code_pause", time.Duration(0))
 	for i := range 11 {
 		fx.stranger(i).signIn(annMail)
@@ -285,7 +285,7 @@ func TestAnsweredCodesKeepNobodyOutForMoreThanAnHour(t *testing.T) {
 	}
 }
 
-func TestKnownDevicesLeaveRoomForOthers(t *testing.T) {
+func TestAbuse_KnownDevicesLeaveCapacity(t *testing.T) {
 	fx := newFixture(t, "code_pause", time.Duration(0))
 	begin := func(device int, known bool) error {
 		who := entity.Caller{Tenant: 1, Device: fmt.Sprint("d", device)}

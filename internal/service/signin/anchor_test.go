@@ -87,7 +87,7 @@ func (a *app) isOut() {
 	a.refused(&pb.ListDevicesRequest{}, entity.Unauthorized)
 }
 
-func TestAFormerAddressBringsTheAccountBack(t *testing.T) {
+func TestAnchor_FormerEmailRecoversAccount(t *testing.T) {
 	// The thief has confirmed on the phone. Each returns the device that they keep.
 	home := func(phone *app, to string) *app { return phone.app().signIn(to) }
 	for name, steal := range map[string]func(phone *app) *app{
@@ -189,7 +189,7 @@ func TestAFormerAddressBringsTheAccountBack(t *testing.T) {
 	}
 }
 
-func TestAFormerNumberRemovesALaterPasskey(t *testing.T) {
+func TestAnchor_FormerNumberRemovesLaterPasskey(t *testing.T) {
 	fx, phone := settled(t, annNumber)
 	phone.confirms(annNumber).adds(newNumber)
 	_, passkey := phone.makes(page)
@@ -197,7 +197,7 @@ func TestAFormerNumberRemovesALaterPasskey(t *testing.T) {
 	fx.app().takesBack(annNumber).signsInWith("PHONE +44…23")
 }
 
-func TestAReplacementIsWarnedOfAndLogged(t *testing.T) {
+func TestAnchor_ReplacementWarnsAndLogs(t *testing.T) {
 	fx, phone := settled(t, annMail)
 	laptop := fx.app().signIn(annMail)
 	fx.advance(8 * day)
@@ -219,7 +219,7 @@ func TestAReplacementIsWarnedOfAndLogged(t *testing.T) {
 	}
 }
 
-func TestAFormerAddressNeedsTheSecondPasswordFromBefore(t *testing.T) {
+func TestAnchor_NeedsEarlierSecondPassword(t *testing.T) {
 	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).locks().advance(7 * day)
 	ann.do(&pb.ConfirmIdentityRequest{Proof: &pb.Proof{Answer: password}})
@@ -239,7 +239,7 @@ func TestAFormerAddressNeedsTheSecondPasswordFromBefore(t *testing.T) {
 	laptop.signsInWith("MAIL a…@example.org", "SECOND_PASSWORD ")
 }
 
-func TestAnAddressHasAWayBackEachTime(t *testing.T) {
+func TestAnchor_RecoversAfterEachRemoval(t *testing.T) {
 	for name, change := range map[string]func(*app) *app{
 		"replaced":                 func(eve *app) *app { return eve.adds(eveMail) },
 		"behind a second password": (*app).locks,
@@ -254,7 +254,7 @@ func TestAnAddressHasAWayBackEachTime(t *testing.T) {
 	}
 }
 
-func TestAnAddressUndoesANewSecondPassword(t *testing.T) {
+func TestAnchor_UndoesNewSecondPassword(t *testing.T) {
 	fx, phone := settled(t, annMail)
 	eve := phone.confirms(annMail).locks().app().unlocks(annMail)
 	eve.adds(newNumber)
@@ -277,7 +277,7 @@ func TestAnAddressUndoesANewSecondPassword(t *testing.T) {
 	fx.app().signIn(annMail).inside(ann, true)
 }
 
-func TestASecondPasswordGuardsAfterAWeek(t *testing.T) {
+func TestAnchor_SecondPasswordProtectsAfterWeek(t *testing.T) {
 	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).locks().advance(7 * day)
 	eve := fx.stranger(1)
@@ -286,7 +286,7 @@ func TestASecondPasswordGuardsAfterAWeek(t *testing.T) {
 	}
 }
 
-func TestAnUndoTakesBackADeletionThatWaits(t *testing.T) {
+func TestAnchor_CancelsPendingDeletion(t *testing.T) {
 	fx := newFixture(t, "account_delete_delay", 15*day)
 	phone := fx.app().signIn(annMail)
 	phone.locks().do(&pb.DeleteAccountRequest{UserId: phone.tokens.UserId})
@@ -296,7 +296,7 @@ func TestAnUndoTakesBackADeletionThatWaits(t *testing.T) {
 	fx.app().signIn(annMail).inside(ann, true)
 }
 
-func TestAnAppUndoesNothingInAnotherAccount(t *testing.T) {
+func TestAnchor_CannotUndoInOtherAccount(t *testing.T) {
 	fx, ann := settled(t, annMail)
 	other := fx.app().signIn(annNumber).adds(newNumber)
 	ann.confirms(annMail).adds(newMail)
@@ -310,7 +310,7 @@ func TestAnAppUndoesNothingInAnotherAccount(t *testing.T) {
 	ann.signsInWith("MAIL a…@example.org")
 }
 
-func TestSomeNamesHaveNoWayBack(t *testing.T) {
+func TestAnchor_IneligibleNames(t *testing.T) {
 	for name, change := range map[string]func(ann *app) string{
 		"a thief's, which the owner has removed": func(ann *app) string {
 			ann.confirms(annNumber).adds(eveMail).advance(day)
@@ -347,7 +347,7 @@ func TestSomeNamesHaveNoWayBack(t *testing.T) {
 	}
 }
 
-func TestAFormerAddressShowsOnlyToWhoeverProvesIt(t *testing.T) {
+func TestAnchor_FormerEmailNeedsProof(t *testing.T) {
 	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).do(&pb.SetPasswordRequest{Password: password})
 	ann.adds(newMail)
@@ -365,7 +365,7 @@ func TestAFormerAddressShowsOnlyToWhoeverProvesIt(t *testing.T) {
 	}
 }
 
-func TestAFormerAddressOfASuspendedAccountIsBarred(t *testing.T) {
+func TestAnchor_SuspensionBarsFormerEmail(t *testing.T) {
 	fx, eve := settled(t, eveMail)
 	eve.confirms(eveMail).adds(newMail)
 	fx.moderate(&pb.SuspendUserRequest{UserId: eve.tokens.UserId, Reason: "spam"})

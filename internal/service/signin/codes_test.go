@@ -26,7 +26,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestACodeWorksOnceForItsChallengeOnItsDevice(t *testing.T) {
+func TestCode_SingleUseAndBoundToDevice(t *testing.T) {
 	fx := newFixture(t)
 	ann, eve := fx.app(), fx.stranger(1)
 	hers, his := ann.code(annMail), eve.code(annMail)
@@ -41,7 +41,7 @@ func TestACodeWorksOnceForItsChallengeOnItsDevice(t *testing.T) {
 	eve.refused(with(his), entity.Expired)
 }
 
-func TestOneCodeOnTwoDevicesAtOnceLetsOneIn(t *testing.T) {
+func TestCode_ConcurrentUseAdmitsOne(t *testing.T) {
 	for name, perDay := range map[string]int{"short": 5, "long": 1} {
 		t.Run(name, func(t *testing.T) {
 			fx := newFixture(t, "codes_per_day", perDay)
@@ -69,7 +69,7 @@ func TestOneCodeOnTwoDevicesAtOnceLetsOneIn(t *testing.T) {
 	}
 }
 
-func TestDevicesThatSignUpAtOnceGetOneAccount(t *testing.T) {
+func TestSignUp_ConcurrentCreatesOneAccount(t *testing.T) {
 	fx := newFixture(t)
 	for i := range 20 {
 		one, other := fx.stranger(i), fx.stranger(i)
@@ -82,7 +82,7 @@ func TestDevicesThatSignUpAtOnceGetOneAccount(t *testing.T) {
 	}
 }
 
-func TestTheNextCodeTakesLongerEachTime(t *testing.T) {
+func TestCode_BacksOff(t *testing.T) {
 	ann := newFixture(t).app()
 	for _, pause := range []time.Duration{time.Minute, 2 * time.Minute, 5 * time.Minute} {
 		ann.code(annMail)
@@ -92,7 +92,7 @@ func TestTheNextCodeTakesLongerEachTime(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoAddressGetsNoCode(t *testing.T) {
+func TestCode_RejectsInvalidAddress(t *testing.T) {
 	ann := newFixture(t).app()
 	ann.refused(&pb.SendCodeRequest{To: strings.Repeat("a", 5000) + annMail}, entity.TooLarge)
 	for _, to := range []string{
@@ -104,7 +104,7 @@ func TestWhatIsNoAddressGetsNoCode(t *testing.T) {
 	ann.signIn(annNumber).inside(ann.app().signIn("+44 (0) 7700 900-123"), true)
 }
 
-func TestANewNumberFreesTheOldOneAndIsFoundByContacts(t *testing.T) {
+func TestPhoneChange_FreesOldAndPublishesNew(t *testing.T) {
 	fx := newFixture(t, "contact_appears_within", time.Duration(0), "found_by_number", true)
 	ann := fx.app().signIn(annNumber)
 	fx.advance(time.Hour)
@@ -122,7 +122,7 @@ func TestANewNumberFreesTheOldOneAndIsFoundByContacts(t *testing.T) {
 	fx.app().signIn(annNumber).inside(ann, false)
 }
 
-func TestTheAddressOfAnErasedPersonGetsANewAccount(t *testing.T) {
+func TestSignUp_AfterErasureCreatesNewAccount(t *testing.T) {
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.DeleteAccountRequest{UserId: ann.tokens.UserId})
@@ -130,12 +130,12 @@ func TestTheAddressOfAnErasedPersonGetsANewAccount(t *testing.T) {
 	fx.app().signIn(annMail).inside(ann, false)
 }
 
-func TestATenantCanCloseItsSignUp(t *testing.T) {
+func TestSignUp_CanBeDisabled(t *testing.T) {
 	ann := newFixture(t, "create_users", false).app()
 	ann.refused(with(ann.code(annMail)), entity.Denied)
 }
 
-func TestSMSAndCallsGoToASignedWebhook(t *testing.T) {
+func TestCode_PhoneUsesSignedWebhook(t *testing.T) {
 	fx, secret := newFixture(t), "whsec_"+strings.Repeat("abcd", 8)
 	got := make(chan codeMessage, 1)
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -170,7 +170,7 @@ func (fx *fixture) mailServer(talk func(net.Conn)) {
 	fx.configure(Config{Mail: Mail{Server: ln.Addr().String(), From: "codes@chat.example"}})
 }
 
-func TestAnAddressGetsOnlyCodesWhichSayWhoHasAsked(t *testing.T) {
+func TestMail_SendsOnlyCodesWithOrigin(t *testing.T) {
 	fx, mails := newFixture(t), make(chan string, 3)
 	fx.mailServer(func(c net.Conn) {
 		smtp := textproto.NewConn(c)
@@ -199,7 +199,7 @@ func TestAnAddressGetsOnlyCodesWhichSayWhoHasAsked(t *testing.T) {
 	}
 }
 
-func TestAMailServerThatHangsHoldsUpNobodyElse(t *testing.T) {
+func TestMail_HangingServerBlocksNoOthers(t *testing.T) {
 	fx := newFixture(t)
 	var all, connected sync.WaitGroup
 	connected.Add(maxUpstreamRequests)
@@ -218,7 +218,7 @@ func TestAMailServerThatHangsHoldsUpNobodyElse(t *testing.T) {
 	all.Wait()
 }
 
-func TestWhatAMailServerSaysAboutAnAddressIsInNoLog(t *testing.T) {
+func TestMail_LogOmitsAddress(t *testing.T) {
 	fx := newFixture(t)
 	fx.mailServer(func(c net.Conn) {
 		fmt.Fprint(c, "220 ready\r\n")
@@ -232,7 +232,7 @@ func TestWhatAMailServerSaysAboutAnAddressIsInNoLog(t *testing.T) {
 	}
 }
 
-func TestMailIsNeverSentInTheClearToAnotherMachine(t *testing.T) {
+func TestMail_RemoteServerNeedsTLS(t *testing.T) {
 	fx := newFixture(t)
 	fx.mailServer(func(c net.Conn) { // Somebody in between has removed STARTTLS.
 		fmt.Fprint(c, "220 ready\r\n")
@@ -249,7 +249,7 @@ func TestMailIsNeverSentInTheClearToAnotherMachine(t *testing.T) {
 	}
 }
 
-func TestTheMailServerChoosesHowToLogIn(t *testing.T) {
+func TestMail_NegotiatesAuth(t *testing.T) {
 	for _, offered := range []string{"PLAIN", "LOGIN"} {
 		if got, _, err := new(smtpAuth).Start(&smtp.ServerInfo{Name: "mail.example", TLS: true, Auth: []string{"GSSAPI", offered}}); got != offered || err != nil {
 			t.Errorf("the mechanism is %s (%v), want %s", got, err, offered)

@@ -48,7 +48,7 @@ func (a *app) lastSignIn() string {
 	return fmt.Sprint(e.City, " ", e.Doubts)
 }
 
-func TestMapsNameTheCityAndFindWhatIsUnusual(t *testing.T) {
+func TestGeoIP_FindsCityAndAnomalies(t *testing.T) {
 	maps, err := ReadGeoIP([]string{
 		mapFile(t, city("Leeds", "GB", 53.8, -1.55), city("Sheffield", "GB", 53.38, -1.47), city("Sydney", "AU", -33.87, 151.21)),
 		mapFile(t, mm.Map{}, mm.Map{"autonomous_system_number": mm.Uint32(2856)}, mm.Map{}, mm.Map{"autonomous_system_number": mm.Uint32(16509)}, mm.Map{"is_anonymous": mm.Bool(true)}),
@@ -85,7 +85,7 @@ func TestMapsNameTheCityAndFindWhatIsUnusual(t *testing.T) {
 	}
 }
 
-func TestATruncatedMapIsRefused(t *testing.T) {
+func TestGeoIP_RejectsTruncatedFile(t *testing.T) {
 	path := mapFile(t, city("Leeds", "GB", 53.8, -1.55))
 	must(t, os.Truncate(path, 100))
 	if _, err := ReadGeoIP([]string{path}); err == nil {
@@ -93,7 +93,7 @@ func TestATruncatedMapIsRefused(t *testing.T) {
 	}
 }
 
-func TestANewSIMCardHasToWaitEvenAtHome(t *testing.T) {
+func TestSIMSwap_WaitsOnKnownNetwork(t *testing.T) {
 	fx, codes := newFixture(t), make(chan string, 1)
 	var swapped atomic.Bool
 	hook := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {

@@ -19,7 +19,7 @@ func (a *app) reads(link *pb.ShowLinkRequest) *pb.AddCredentialRequest {
 	return &pb.AddCredentialRequest{Proof: &pb.Proof{Challenge: a.do(link).(*pb.ShowLinkResponse).Challenge}}
 }
 
-func TestALinkSignsInTheDeviceThatShowsItOnce(t *testing.T) {
+func TestLink_SignsInItsDeviceOnce(t *testing.T) {
 	fx := newFixture(t)
 	ann, laptop, eve := fx.app().signIn(annMail), fx.app(), fx.stranger(1).signIn("eve@example.org")
 	waits, link := laptop.shows()
@@ -40,7 +40,7 @@ func TestALinkSignsInTheDeviceThatShowsItOnce(t *testing.T) {
 	laptop.inside(ann, false)
 }
 
-func TestALinkDoesNotReplaceTheSecondFactor(t *testing.T) {
+func TestLink_NeedsSecondFactor(t *testing.T) {
 	fx := newFixture(t)
 	ann, laptop := fx.app().signIn(annMail), fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -52,7 +52,7 @@ func TestALinkDoesNotReplaceTheSecondFactor(t *testing.T) {
 	laptop.inside(ann, true)
 }
 
-func TestLinkedDevicesBringNoMoreGuesses(t *testing.T) {
+func TestLink_AddsNoGuesses(t *testing.T) {
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.SetPasswordRequest{Password: password})

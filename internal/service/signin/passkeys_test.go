@@ -67,7 +67,7 @@ func (a *app) signs(k passkey) *pb.Proof {
 	return k.proof(a.t, "get", asked.Challenge, asked.Options)
 }
 
-func TestAPasskeyWorksOnlyHereAndOnlyForItsOwner(t *testing.T) {
+func TestPasskey_BoundToOriginAndOwner(t *testing.T) {
 	fx := newFixture(t)
 	ann, laptop, eve := fx.app().signIn(annMail), fx.app(), fx.stranger(1).signIn("eve@example.org")
 	_, add := ann.makes("https://evil.example")
@@ -99,7 +99,7 @@ func TestAPasskeyWorksOnlyHereAndOnlyForItsOwner(t *testing.T) {
 	laptop.refused(with(laptop.signs(hers)), entity.Denied) // Its counter stands still, so this is a copy.
 }
 
-func TestAPasskeyCannotMakeItsCheckExpensive(t *testing.T) {
+func TestPasskey_RejectsExpensiveKey(t *testing.T) {
 	eve := newFixture(t).app().signIn(annMail)
 	rsa := func(bits int) map[int]any {
 		return map[int]any{1: 3, 3: -257, -1: bytes.Repeat([]byte{0xff}, bits/8), -2: []byte{1, 0, 1}}

@@ -16,7 +16,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestAUsernameAndAPasswordAreAnAccount(t *testing.T) {
+func TestPassword_CreatesAccount(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true)
 	ann, eve := fx.app(), fx.stranger(1)
 	ann.refused(signUp(&pb.Proof{Name: "gardener", Answer: "short"}), entity.Invalid)
@@ -34,7 +34,7 @@ func TestAUsernameAndAPasswordAreAnAccount(t *testing.T) {
 	ann.refused(with(right), entity.Denied)
 }
 
-func TestABreachedPasswordIsRefused(t *testing.T) {
+func TestPassword_RejectsBreached(t *testing.T) {
 	fx, hash := newFixture(t), fmt.Sprintf("%X", sha1.Sum([]byte(password)))
 	list := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/range/"+hash[:5] {
@@ -51,7 +51,7 @@ func TestABreachedPasswordIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheSecondPasswordIsAskedForAndCanBeRecovered(t *testing.T) {
+func TestSecondPassword_RequiredAndRecoverable(t *testing.T) {
 	fx := newFixture(t)
 	ann, laptop := fx.app().signIn(annMail), fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: "the first one"})
@@ -73,7 +73,7 @@ func TestTheSecondPasswordIsAskedForAndCanBeRecovered(t *testing.T) {
 	}
 }
 
-func TestAResetTakesAWeekAndAnyDeviceStopsIt(t *testing.T) {
+func TestSecondPassword_ResetWaitsWeekAndCanBeCanceled(t *testing.T) {
 	fx := newFixture(t)
 	ann, laptop := fx.app().signIn(annMail), fx.app()
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -89,7 +89,7 @@ func TestAResetTakesAWeekAndAnyDeviceStopsIt(t *testing.T) {
 	}
 }
 
-func TestARepeatedSignUpHasTheFirstResult(t *testing.T) {
+func TestSignUp_IsIdempotent(t *testing.T) {
 	ann := newFixture(t, "password_sign_up", true).app()
 	first := ann.finish(signUp(gardener)).GetTokens()
 	if !ann.finish(signUp(gardener)).Created {
@@ -100,7 +100,7 @@ func TestARepeatedSignUpHasTheFirstResult(t *testing.T) {
 	ann.do(&pb.RefreshRequest{RequestId: "3", RefreshToken: next.RefreshToken})
 }
 
-func TestASignUpThatStopsHalfWayLeavesAWholeAccount(t *testing.T) {
+func TestSignUp_InterruptedLeavesCompleteAccount(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true)
 	fx.stops = "Logins.Enter"
 	fx.app().refused(signUp(gardener), entity.Unknown)
@@ -118,7 +118,7 @@ func TestASignUpThatStopsHalfWayLeavesAWholeAccount(t *testing.T) {
 	}
 }
 
-func TestAHashIsOfNoUseWithoutThePepperOfItsTenant(t *testing.T) {
+func TestPassword_HashNeedsTenantPepper(t *testing.T) {
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.SetPasswordRequest{Password: password})
@@ -135,7 +135,7 @@ func TestAHashIsOfNoUseWithoutThePepperOfItsTenant(t *testing.T) {
 	}
 }
 
-func TestAFreeUsernameSignsInButIsNoNumber(t *testing.T) {
+func TestPassword_FreeUsernameIsNotANumber(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true, "free_usernames", true)
 	ann, laptop := fx.app(), fx.app()
 	ann.refused(signUp(&pb.Proof{Name: "13800138000", Answer: password}), entity.Invalid)
@@ -144,7 +144,7 @@ func TestAFreeUsernameSignsInButIsNoNumber(t *testing.T) {
 	laptop.inside(ann, true)
 }
 
-func TestAFewAddressesDoNotStopThePasswordsOfOthers(t *testing.T) {
+func TestPassword_FloodBlocksNoOthers(t *testing.T) {
 	h := newHashPool()
 	from := func(n int) netip.Addr { return netip.AddrFrom4([4]byte{198, byte(n), 0, 1}) }
 	h.cores = make(chan struct{}, 1000) // So that all who get a place show it at once.
@@ -168,7 +168,7 @@ func TestAFewAddressesDoNotStopThePasswordsOfOthers(t *testing.T) {
 	}
 }
 
-func TestAnObviousPasswordIsRefused(t *testing.T) {
+func TestPassword_RejectsWeak(t *testing.T) {
 	ann := newFixture(t, "password_sign_up", true).app()
 	ann.refused(signUp(&pb.Proof{Name: "ann_of_the_garden", Answer: "Ann_of_the_garden"}), entity.Invalid)
 	ann.finish(signUp(&pb.Proof{Name: "ann_of_the_garden", Answer: password}))

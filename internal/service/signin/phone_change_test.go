@@ -23,7 +23,7 @@ func (a *app) hasNumber(want string) {
 	}
 }
 
-func TestANewNumberNeedsBothCodesAndTheSecondFactor(t *testing.T) {
+func TestPhoneChange_NeedsBothCodesAndSecondFactor(t *testing.T) {
 	fx := newFixture(t)
 	ann := fx.app().signIn(annNumber)
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -43,7 +43,7 @@ func TestANewNumberNeedsBothCodesAndTheSecondFactor(t *testing.T) {
 	ann.hasNumber("+44…56")
 }
 
-func TestWhoeverHasLostTheirNumberWaitsAWeekForTheNewOne(t *testing.T) {
+func TestPhoneChange_LostNumberWaitsWeek(t *testing.T) {
 	for name, stop := range map[string]func(ann, laptop *app){
 		"":                               nil,
 		"unless another device says no":  func(_, laptop *app) { laptop.do(&pb.StopNewNumberRequest{}) },
@@ -81,7 +81,7 @@ func TestWhoeverHasLostTheirNumberWaitsAWeekForTheNewOne(t *testing.T) {
 	}
 }
 
-func TestALostNumberIsNoWayAroundTheOtherChecks(t *testing.T) {
+func TestPhoneChange_LostNumberKeepsOtherChecks(t *testing.T) {
 	fx := newFixture(t)
 	ann, eve := fx.app().signIn(annNumber), fx.stranger(1).signIn(annNumber)
 	fx.advance(time.Hour)

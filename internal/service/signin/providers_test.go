@@ -53,7 +53,7 @@ func (a *app) returns(provider string, except map[string]any) *pb.Proof {
 	return &pb.Proof{Challenge: sent.Challenge, Answer: page + "/?" + url.Values{"state": to.Query()["state"], "code": {string(code)}}.Encode()}
 }
 
-func TestAProviderIsLinkedByIssuerAndSubjectNeverByMail(t *testing.T) {
+func TestProvider_LinksBySubjectNotEmail(t *testing.T) {
 	fx, good := newFixture(t), fakeProvider(t)
 	fx.configure(Config{Providers: map[string]Provider{"good": good, "evil": fakeProvider(t)}})
 	ann, laptop, eve := fx.app().signIn(annMail), fx.app(), fx.stranger(1)

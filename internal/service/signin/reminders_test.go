@@ -23,7 +23,7 @@ func (a *app) warnedOf(other *app, want bool) {
 	}
 }
 
-func TestABorrowedPhoneCannotEndAWarningForGood(t *testing.T) {
+func TestReminder_BorrowedPhoneCannotDismiss(t *testing.T) {
 	for name, steal := range map[string]func(phone *app) (eve, owner *app){
 		"by a link": func(phone *app) (*app, *app) { return phone.links(), phone },
 		"by a code": func(phone *app) (*app, *app) { return phone.stranger(1).signIn(annMail), phone },
@@ -57,7 +57,7 @@ func TestABorrowedPhoneCannotEndAWarningForGood(t *testing.T) {
 	}
 }
 
-func TestAThiefWhoLeavesDoesNotTakeTheReminderAlong(t *testing.T) {
+func TestReminder_SurvivesAttackerSignOut(t *testing.T) {
 	fx := newFixture(t)
 	ann, eve := fx.app().signIn(annMail), fx.app().signIn(annMail)
 	ann.accepts(eve)
@@ -66,7 +66,7 @@ func TestAThiefWhoLeavesDoesNotTakeTheReminderAlong(t *testing.T) {
 	ann.warnedOf(eve, true)
 }
 
-func TestTheOwnerAnswersAReminderOnceForAllDevices(t *testing.T) {
+func TestReminder_AnsweredOnceForAllDevices(t *testing.T) {
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	laptop := ann.links()

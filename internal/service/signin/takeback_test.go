@@ -23,7 +23,7 @@ func (fx *fixture) decoy(to string) *app {
 	return other.adds(fmt.Sprint(fx.Now().Unix(), eveMail))
 }
 
-func TestADecoyHidesNoWayBack(t *testing.T) {
+func TestTakeBack_SurvivesDecoyAccount(t *testing.T) {
 	for name, last := range map[string]func(phone *app){
 		"replaced again":    func(phone *app) { phone.adds(eveMail) },
 		"a second password": func(phone *app) { phone.locks() },
@@ -45,7 +45,7 @@ func TestADecoyHidesNoWayBack(t *testing.T) {
 	}
 }
 
-func TestAnAppUndoesInItsOwnAccountWhateverCameBefore(t *testing.T) {
+func TestTakeBack_UsesCallersAccount(t *testing.T) {
 	fx, earlier := settled(t, annMail)
 	earlier.confirms(annMail).adds(newMail)
 	ann := fx.decoy(annMail)
@@ -54,7 +54,7 @@ func TestAnAppUndoesInItsOwnAccountWhateverCameBefore(t *testing.T) {
 	earlier.signsInWith("MAIL n…@example.org")
 }
 
-func TestAKeyEndsTheWayBack(t *testing.T) {
+func TestTakeBack_ServerKeyEndsOption(t *testing.T) {
 	for name, rescue := range map[string]proto.Message{
 		"adds":    &pb.KeepCredentialRequest{Proved: challenge(&pb.Credential{Way: pb.Credential_PASSWORD, Name: "new"})},
 		"removes": &pb.RemoveCredentialRequest{Id: 1},
@@ -69,7 +69,7 @@ func TestAKeyEndsTheWayBack(t *testing.T) {
 	}
 }
 
-func TestAThiefsNameDoesNotOutlastTheWayBackOfTheAnchor(t *testing.T) {
+func TestTakeBack_AttackerOptionExpiresFirst(t *testing.T) {
 	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).adds(eveMail).advance(5 * time.Minute)
 	phone.adds(annMail).advance(7*day - 2*time.Minute)
@@ -77,7 +77,7 @@ func TestAThiefsNameDoesNotOutlastTheWayBackOfTheAnchor(t *testing.T) {
 	eve.refused(eve.takingBack(eveMail), entity.NotFound)
 }
 
-func TestAnotherServiceUndoesItsRemoval(t *testing.T) {
+func TestTakeBack_ByRemovedProvider(t *testing.T) {
 	fx, _ := settled(t, annNumber)
 	fx.configure(Config{Providers: map[string]Provider{"good": fakeProvider(t)}})
 	phone, ann := fx.app(), fx.app()
@@ -90,7 +90,7 @@ func TestAnotherServiceUndoesItsRemoval(t *testing.T) {
 	}
 }
 
-func TestANameOffersEachAccountThatItHasLeft(t *testing.T) {
+func TestTakeBack_OffersEachFormerAccount(t *testing.T) {
 	fx, first := settled(t, annMail)
 	first.confirms(annMail).adds(newMail)
 	second, ann := fx.decoy(annMail), fx.app()
@@ -115,7 +115,7 @@ func (a *app) confirmsWithPassword() *app {
 	return a
 }
 
-func TestAStolenPasswordLeavesTheWayBackOfTheOldestName(t *testing.T) {
+func TestTakeBack_SurvivesStolenPassword(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
 	ann, eve := fx.app(), fx.app()
 	ann.finish(signUp(gardener))
@@ -129,7 +129,7 @@ func (a *app) stops(to string) *pb.StopTakeBackRequest {
 	return &pb.StopTakeBackRequest{Proof: a.code(to)}
 }
 
-func TestWhatTheOwnerRemovesBesideTheAnchorIsGoneInAnyOrder(t *testing.T) {
+func TestTakeBack_OwnersRemovalsAreFinal(t *testing.T) {
 	for name, ends := range map[string]func(ann *app){
 		"with a code":       func(ann *app) { ann.confirms(annMail).removes(pb.Credential_PHONE); ann.do(allOthers()) },
 		"with the password": func(ann *app) { ann.confirmsWithPassword().removes(pb.Credential_PHONE); ann.do(allOthers()) },
@@ -155,7 +155,7 @@ func TestWhatTheOwnerRemovesBesideTheAnchorIsGoneInAnyOrder(t *testing.T) {
 	}
 }
 
-func TestAKeptPhoneCannotDelayATakeBack(t *testing.T) {
+func TestTakeBack_StolenPhoneCannotDelay(t *testing.T) {
 	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).adds(newNumber).do(&pb.SetPasswordRequest{Password: password})
 	fx.advance(8 * day)
@@ -186,7 +186,7 @@ func TestAKeptPhoneCannotDelayATakeBack(t *testing.T) {
 	ann.signsInWith("MAIL a…@example.org")
 }
 
-func TestASecondTakeBackKeepsTheTimeOfTheFirst(t *testing.T) {
+func TestTakeBack_RepeatKeepsDeadline(t *testing.T) {
 	fx, phone := settled(t, annMail)
 	first := fx.stranger(1).takesBack(annMail)
 	fx.advance(20 * time.Hour)
@@ -199,7 +199,7 @@ func TestASecondTakeBackKeepsTheTimeOfTheFirst(t *testing.T) {
 	}
 }
 
-func TestTheOwnerStopsWhoeverHasGotOneCode(t *testing.T) {
+func TestTakeBack_OwnerCanCancel(t *testing.T) {
 	for name, owner := range map[string]func(phone *app) *app{
 		"on their phone":         func(phone *app) *app { return phone },
 		"on a device that waits": func(phone *app) *app { return phone.stranger(2).signIn(annMail) },
@@ -219,7 +219,7 @@ func TestTheOwnerStopsWhoeverHasGotOneCode(t *testing.T) {
 	}
 }
 
-func TestAKeyStopsATakeBack(t *testing.T) {
+func TestTakeBack_ServerKeyCanCancel(t *testing.T) {
 	for name, req := range map[string]proto.Message{
 		"by itself":                     &pb.StopTakeBackRequest{},
 		"with an address that is there": &pb.AddCredentialRequest{Verified: annMail},
@@ -235,7 +235,7 @@ func TestAKeyStopsATakeBack(t *testing.T) {
 	}
 }
 
-func TestAStrangersCredentialsLeaveAlsoWhileATakeBackWaits(t *testing.T) {
+func TestTakeBack_PendingStillAllowsDisown(t *testing.T) {
 	fx, ann := settled(t, annMail)
 	eve := fx.app().signIn(annMail).adds(newNumber)
 	fx.stranger(1).takesBack(annMail)
@@ -243,7 +243,7 @@ func TestAStrangersCredentialsLeaveAlsoWhileATakeBackWaits(t *testing.T) {
 	ann.signsInWith("MAIL a…@example.org")
 }
 
-func TestWithoutASettledNameThePasswordIsTheAnchor(t *testing.T) {
+func TestAnchor_FallsBackToPassword(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
 	phone, ann := fx.app(), fx.stranger(1)
 	phone.finish(signUp(gardener))
@@ -256,7 +256,7 @@ func TestWithoutASettledNameThePasswordIsTheAnchor(t *testing.T) {
 	ann.signsInWith("PASSWORD ")
 }
 
-func TestANewPasswordMakesNoAnchorOfAThiefsName(t *testing.T) {
+func TestAnchor_NewPasswordDoesNotPromoteAttacker(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
 	ann, eve := fx.app(), fx.app()
 	ann.finish(signUp(gardener))
@@ -265,7 +265,7 @@ func TestANewPasswordMakesNoAnchorOfAThiefsName(t *testing.T) {
 	eve.refused(eve.takingBack(eveMail), entity.NotFound)
 }
 
-func TestACodeThatHasSignedInTakesNothingBack(t *testing.T) {
+func TestTakeBack_RejectsUsedCode(t *testing.T) {
 	fx, _ := settled(t, annMail)
 	ann := fx.app()
 	proof := ann.code(annMail)
@@ -274,7 +274,7 @@ func TestACodeThatHasSignedInTakesNothingBack(t *testing.T) {
 }
 
 // The server sees the same as when a thief has kept the phone, and the owner comes on a new one.
-func TestWhoeverReadsAFledAnchorWinsUnlessASecondPasswordGuards(t *testing.T) {
+func TestAnchor_CompromisedWinsWithoutSecondPassword(t *testing.T) {
 	for _, guarded := range []bool{false, true} {
 		t.Run(fmt.Sprint(guarded), func(t *testing.T) {
 			fx, ann := settled(t, annMail)
@@ -288,7 +288,7 @@ func TestWhoeverReadsAFledAnchorWinsUnlessASecondPasswordGuards(t *testing.T) {
 	}
 }
 
-func TestANumberThatWaitsIsNotTakenFromAnAccountInUse(t *testing.T) {
+func TestPhoneChange_PendingCannotTakeActiveNumber(t *testing.T) {
 	for _, used := range []bool{true, false} {
 		t.Run(fmt.Sprint(used), func(t *testing.T) {
 			fx, ann := settled(t, annNumber)
@@ -307,7 +307,7 @@ func TestANumberThatWaitsIsNotTakenFromAnAccountInUse(t *testing.T) {
 	}
 }
 
-func TestAnAnchorThatAnotherAccountTakesHasAWayBack(t *testing.T) {
+func TestAnchor_RecoversAfterMoveToOtherAccount(t *testing.T) {
 	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).adds(eveMail)
 	fx.advance(5 * day)
@@ -318,7 +318,7 @@ func TestAnAnchorThatAnotherAccountTakesHasAWayBack(t *testing.T) {
 	fx.app().takesBack(annMail).inside(ann, true)
 }
 
-func TestAKeptPhoneCannotUseUpTheGuessesThatFollowTheAnchor(t *testing.T) {
+func TestTakeBack_StolenPhoneCannotExhaustGuesses(t *testing.T) {
 	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).locks().advance(8 * day)
 	eve := fx.app()
@@ -335,7 +335,7 @@ func TestAKeptPhoneCannotUseUpTheGuessesThatFollowTheAnchor(t *testing.T) {
 	phone.isOut()
 }
 
-func TestAfterAStopTheOwnerHasTimeToChangeALeakedPassword(t *testing.T) {
+func TestTakeBack_CancelLeavesTimeToChangePassword(t *testing.T) {
 	for name, stop := range map[string]proto.Message{
 		"stopped":    &pb.StopTakeBackRequest{Proof: &pb.Proof{Answer: password}},
 		"taken back": &pb.FinishSignInRequest{Proof: gardener, TakeBack: true},
@@ -353,14 +353,14 @@ func TestAfterAStopTheOwnerHasTimeToChangeALeakedPassword(t *testing.T) {
 	}
 }
 
-func TestASecondPasswordGuardsAfterAWeekWhateverHasFollowedIt(t *testing.T) {
+func TestSecondPassword_ProtectsDespiteLaterChanges(t *testing.T) {
 	fx, ann := settled(t, annMail)
 	ann.confirms(annMail).locks().advance(6 * day)
 	ann.confirmsWithPassword().adds(newMail).advance(day)
 	fx.stranger(1).takesBack(annMail).inside(ann, false)
 }
 
-func TestATakeBackThatWaitsOnlyBringsTheAnchorBack(t *testing.T) {
+func TestTakeBack_PendingRestoresOnlyAnchor(t *testing.T) {
 	for _, stopped := range []bool{true, false} {
 		t.Run(fmt.Sprint(stopped), func(t *testing.T) {
 			fx, ann := settled(t, annMail)
@@ -377,7 +377,7 @@ func TestATakeBackThatWaitsOnlyBringsTheAnchorBack(t *testing.T) {
 	}
 }
 
-func TestNoCodeDisplacesANameThatIsAboutToBeTheAnchor(t *testing.T) {
+func TestAnchor_CodeCannotDisplaceSuccessor(t *testing.T) {
 	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).adds(newMail).adds(annNumber).advance(7*day - time.Hour)
 	phone.confirms(newMail).refused(&pb.AddCredentialRequest{Proof: phone.code(eveMail)}, entity.Conflict)
@@ -386,7 +386,7 @@ func TestNoCodeDisplacesANameThatIsAboutToBeTheAnchor(t *testing.T) {
 	fx.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
 }
 
-func TestACodeChangesNothingWhileThePasswordIsTheAnchor(t *testing.T) {
+func TestAnchor_CodeCannotOverridePassword(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
 	ann, change := fx.app(), &pb.SetPasswordRequest{Password: "the thief's own"}
 	ann.finish(signUp(gardener))
@@ -400,7 +400,7 @@ func TestACodeChangesNothingWhileThePasswordIsTheAnchor(t *testing.T) {
 	fx.app().takesBack(annNumber).signsInWith("PHONE +44…23")
 }
 
-func TestANumberThatHasWaitedIsTheAnchorAtOnce(t *testing.T) {
+func TestAnchor_NumberQualifiesAfterWait(t *testing.T) {
 	fx, ann := settled(t, annNumber)
 	ann.do(&pb.AddCredentialRequest{Proof: ann.code(newNumber), NumberLost: true})
 	if fx.advance(7*day + time.Hour); ann.list().Anchor.GetLabel() != "+44…56" {
@@ -408,7 +408,7 @@ func TestANumberThatHasWaitedIsTheAnchorAtOnce(t *testing.T) {
 	}
 }
 
-func TestWhatAThiefHasScheduledIsNotSent(t *testing.T) {
+func TestTakeBack_CancelsScheduledMessages(t *testing.T) {
 	fx, phone := settled(t, annMail)
 	group := phone.do(&pb.CreateGroupRequest{RequestId: "1", Name: "Family"}).(*pb.CreateGroupResponse).ConversationId
 	scheduled := func(text string) proto.Message {
@@ -429,7 +429,7 @@ func TestWhatAThiefHasScheduledIsNotSent(t *testing.T) {
 	}
 }
 
-func TestCallingTheOwnerAStrangerRemovesNoAnchor(t *testing.T) {
+func TestDisown_KeepsAnchor(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
 	ann, changed := fx.app(), &pb.Proof{Name: gardener.Name, Answer: "a better one"}
 	ann.finish(signUp(gardener))
@@ -443,7 +443,7 @@ func TestCallingTheOwnerAStrangerRemovesNoAnchor(t *testing.T) {
 	eve.isOut()
 }
 
-func TestAThiefsResetTakesNoNumberFromATakeBack(t *testing.T) {
+func TestTakeBack_ResetDoesNotRemoveNumber(t *testing.T) {
 	fx, phone := settled(t, annNumber)
 	eve := phone.confirms(annNumber).adds(eveMail).locks().stranger(2)
 	eve.do(&pb.ResetSignInRequest{Ticket: eve.second(eve.code(annNumber), nil).Ticket})
@@ -453,7 +453,7 @@ func TestAThiefsResetTakesNoNumberFromATakeBack(t *testing.T) {
 	ann.signsInWith("PHONE +44…23")
 }
 
-func TestCallingTheOwnerAStrangerRemovesNoNameThatFollowsTheAnchor(t *testing.T) {
+func TestDisown_KeepsAnchorSuccessor(t *testing.T) {
 	fx, phone := settled(t, annMail)
 	laptop := fx.app().signIn(annMail).adds(newMail)
 	fx.advance(2 * day)
@@ -462,7 +462,7 @@ func TestCallingTheOwnerAStrangerRemovesNoNameThatFollowsTheAnchor(t *testing.T)
 	fx.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
 }
 
-func TestANameThatComesAfterTheAnchorHasLeftIsAsWeakAsAnyBesideAPassword(t *testing.T) {
+func TestAnchor_LaterNameIsWeakerThanPassword(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true, "code_pause", time.Duration(0))
 	ann := fx.app()
 	ann.finish(signUp(gardener))
@@ -477,7 +477,7 @@ func TestANameThatComesAfterTheAnchorHasLeftIsAsWeakAsAnyBesideAPassword(t *test
 	}
 }
 
-func TestNoWaitBeginsAgainstANumberThatFollowsTheAnchor(t *testing.T) {
+func TestAnchor_SuccessorCannotBeReportedLost(t *testing.T) {
 	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).adds(annNumber).removes(pb.Credential_MAIL)
 	phone.locks().advance(time.Hour)
@@ -488,7 +488,7 @@ func TestNoWaitBeginsAgainstANumberThatFollowsTheAnchor(t *testing.T) {
 	}
 }
 
-func TestANumberThatGetsNoCodesCannotEmptyTheReserve(t *testing.T) {
+func TestCodeReserve_SurvivesUnreachableNumber(t *testing.T) {
 	fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 100, "code_pause", time.Duration(0))
 	fx.app().signIn(annNumber).locks()
 	fx.app().signIn(newNumber).locks()
@@ -508,7 +508,7 @@ func TestANumberThatGetsNoCodesCannotEmptyTheReserve(t *testing.T) {
 }
 
 // A service that answers too late may have sent the code, and charges for it.
-func TestCodesFromTheReserveThatFailAreBounded(t *testing.T) {
+func TestCodeReserve_LimitsFailures(t *testing.T) {
 	const numbers, reserve = 5, 10
 	fx := newFixture(t, "codes_per_prefix", 1, "phone_codes_per_day", 10*reserve, "code_pause", time.Duration(0))
 	his := func(i int) string { return fmt.Sprint("+44770090077", i%numbers) }
@@ -533,13 +533,13 @@ func TestCodesFromTheReserveThatFailAreBounded(t *testing.T) {
 	}
 }
 
-func TestTheNextAnchorHasAWholeWeekAgainstASecondPassword(t *testing.T) {
+func TestAnchor_SuccessorGetsFullWeek(t *testing.T) {
 	fx, phone := settled(t, annMail)
 	phone.confirms(annMail).adds(newMail).locks().advance(13 * day)
 	fx.app().takesBack(newMail).signsInWith("MAIL n…@example.org")
 }
 
-func TestAStrangersPasskeyLeavesWhileThePasswordIsTheAnchor(t *testing.T) {
+func TestDisown_RemovesPasskeyWhenPasswordIsAnchor(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true)
 	ann, eve := fx.app(), fx.app()
 	ann.finish(signUp(gardener))
@@ -550,7 +550,7 @@ func TestAStrangersPasskeyLeavesWhileThePasswordIsTheAnchor(t *testing.T) {
 	ann.signsInWith("MAIL a…@example.org", "PASSWORD ")
 }
 
-func TestAnAnchorWhoseWeekRunsGetsCodesWhenItsRangeHasNone(t *testing.T) {
+func TestCodeReserve_ServesAnchorWhenPrefixIsExhausted(t *testing.T) {
 	for name, steal := range map[string]func(*app){
 		"replaced": func(phone *app) { phone.adds(eveMail).removes(pb.Credential_PHONE) },
 		"locked":   func(phone *app) { phone.locks() },
@@ -571,7 +571,7 @@ func TestAnAnchorWhoseWeekRunsGetsCodesWhenItsRangeHasNone(t *testing.T) {
 	}
 }
 
-func TestCallingTheOwnerAStrangerMakesNoWeakCodeStrong(t *testing.T) {
+func TestDisown_DoesNotStrengthenCode(t *testing.T) {
 	fx, phone := settled(t, annNumber)
 	laptop := fx.app().signIn(annNumber)
 	_, passkey := laptop.makes(page)

@@ -28,7 +28,7 @@ type entityTakeover struct {
 	story          []string
 }
 
-func TestNoDoorLeadsAThiefPastTheAnchor(t *testing.T) {
+func TestTakeover_NoMethodBypassesAnchor(t *testing.T) {
 	const worlds = 4
 	for first := range worlds {
 		t.Run(fmt.Sprint(first), func(t *testing.T) {

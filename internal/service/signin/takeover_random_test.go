@@ -32,7 +32,7 @@ type takeover struct {
 	story    []string
 }
 
-func TestNoThiefWithAnHourOnThePhoneKeepsTheAccount(t *testing.T) {
+func TestTakeover_RandomAttacksFail(t *testing.T) {
 	const worlds = 4
 	for first := range worlds {
 		t.Run(fmt.Sprint(first), func(t *testing.T) {

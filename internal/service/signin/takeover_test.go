@@ -21,7 +21,7 @@ func signUp(p *pb.Proof) *pb.FinishSignInRequest {
 	return &pb.FinishSignInRequest{Proof: p, SignUp: true, RequestId: "1"}
 }
 
-func TestAThiefWhoWaitsCannotKeepTheOwnerOut(t *testing.T) {
+func TestTakeover_WaitingAttackerCannotLockOutOwner(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true, "max_devices", 4)
 	ann, eve := fx.app(), fx.stranger(1)
 	ann.finish(signUp(gardener))
@@ -51,7 +51,7 @@ func TestAThiefWhoWaitsCannotKeepTheOwnerOut(t *testing.T) {
 	fx.app().finish(with(&pb.Proof{Name: "gardener", Answer: "a better one"}))
 }
 
-func TestOnlyTheOwnerEndsAWarning(t *testing.T) {
+func TestTakeover_OnlyOwnerDismissesWarning(t *testing.T) {
 	fx := newFixture(t)
 	ann, eve, other := fx.app().signIn(annMail), fx.stranger(1).signIn(annMail), fx.stranger(1)
 	fx.advance(day)
@@ -72,7 +72,7 @@ func TestOnlyTheOwnerEndsAWarning(t *testing.T) {
 	eve.signIn(annMail).refused(&pb.SetPasswordRequest{Password: password}, entity.Denied)
 }
 
-func TestAnAccessTokenAloneNeitherStaysNorDeletes(t *testing.T) {
+func TestTakeover_AccessTokenCannotPersistOrDelete(t *testing.T) {
 	fx := newFixture(t)
 	ann, eve := fx.app().signIn(annMail), fx.stranger(1)
 	fx.advance(time.Hour)
@@ -83,14 +83,14 @@ func TestAnAccessTokenAloneNeitherStaysNorDeletes(t *testing.T) {
 	ann.do(ann.reads(link))
 }
 
-func TestAStrangerAlsoWaitsWhenAllDevicesAreForgotten(t *testing.T) {
+func TestTakeover_WaitAppliesWithoutKnownDevices(t *testing.T) {
 	fx := newFixture(t, "device_life", 30*day)
 	fx.app().signIn(annMail)
 	fx.advance(40 * day)
 	fx.stranger(1).signIn(annMail).refused(&pb.SetPasswordRequest{Password: password}, entity.Denied)
 }
 
-func TestAnOldOrFailedSignUpTakesNoUsername(t *testing.T) {
+func TestSignUp_StaleOrFailedClaimsNoUsername(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true)
 	ann, eve := fx.app(), fx.stranger(1)
 	eve.is.Model = strings.Repeat("m", 200)
@@ -100,7 +100,7 @@ func TestAnOldOrFailedSignUpTakesNoUsername(t *testing.T) {
 	ann.refused(signUp(&pb.Proof{Name: "gardener", Answer: "any other one"}), entity.Conflict)
 }
 
-func TestAnAccountIsNotIdleWhileADeviceOrAKeyUsesIt(t *testing.T) {
+func TestRecycledNumber_UsedAccountIsNotIdle(t *testing.T) {
 	fx := newFixture(t)
 	ann, bot := fx.app().signIn(annNumber), fx.app().signIn(annNumber+"1")
 	for week := range 30 {
@@ -113,7 +113,7 @@ func TestAnAccountIsNotIdleWhileADeviceOrAKeyUsesIt(t *testing.T) {
 	fx.app().signIn(annNumber+"1").inside(bot, false) // A key does not know who has the number now.
 }
 
-func TestAThiefCannotHideBehindTheLimitOfRefreshes(t *testing.T) {
+func TestRefresh_RateLimitDoesNotHideReuse(t *testing.T) {
 	fx := newFixture(t, "refreshes_per_minute", 1)
 	ann, eve := fx.app().signIn(annMail), fx.stranger(1)
 	eve.is = ann.is
@@ -123,7 +123,7 @@ func TestAThiefCannotHideBehindTheLimitOfRefreshes(t *testing.T) {
 	ann.refused(&pb.RefreshRequest{RequestId: "2", RefreshToken: ann.tokens.RefreshToken}, entity.Unauthorized)
 }
 
-func TestPagesOfTheSecurityLogHaveEachEntryOnce(t *testing.T) {
+func TestSecurityLog_PagesHaveEachEntryOnce(t *testing.T) {
 	fx := newFixture(t)
 	ann := fx.app()
 	for range 5 {
@@ -140,7 +140,7 @@ func TestPagesOfTheSecurityLogHaveEachEntryOnce(t *testing.T) {
 	}
 }
 
-func TestAFoundPhoneCannotRenameAnAccountWithAPassword(t *testing.T) {
+func TestTakeover_StolenPhoneCannotRename(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true)
 	ann := fx.app()
 	ann.finish(signUp(gardener))
@@ -150,7 +150,7 @@ func TestAFoundPhoneCannotRenameAnAccountWithAPassword(t *testing.T) {
 	ann.do(&pb.ClaimNameRequest{Username: "sailor"})
 }
 
-func TestAThiefCannotVouchForTheirNextDevice(t *testing.T) {
+func TestTakeover_AttackerCannotApproveNextDevice(t *testing.T) {
 	fx := newFixture(t)
 	ann, nextDoor, linked := fx.app().signIn(annMail), fx.app().signIn(annMail), fx.app()
 	waits, link := linked.shows()
@@ -168,7 +168,7 @@ func TestAThiefCannotVouchForTheirNextDevice(t *testing.T) {
 	eve.do(&pb.SetPasswordRequest{Password: password})
 }
 
-func TestTheFirstSignInIsDoubtedIfTheOwnerHasADevice(t *testing.T) {
+func TestTakeover_FirstSignInIsSuspectIfDeviceExists(t *testing.T) {
 	fx := newFixture(t)
 	rq, shop := &request{Service: fx.Service, ctx: t.Context()}, entity.KeyCaller(1, "shop", "ann")
 	_, err := call[proto.Message](rq, entity.Caller{Tenant: 1, User: "ann", Number: shop.Number, Device: "phone"}, &pb.ConnectDeviceRequest{})
@@ -178,7 +178,7 @@ func TestTheFirstSignInIsDoubtedIfTheOwnerHasADevice(t *testing.T) {
 	fx.stranger(1).signIn(annNumber).refused(&pb.DeleteAccountRequest{UserId: "ann"}, entity.Denied)
 }
 
-func TestStrangersLeaveRoomForThePasswordsOfKnownDevices(t *testing.T) {
+func TestPassword_ReservesCapacityForKnownDevices(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true)
 	ann := fx.app()
 	ann.finish(signUp(gardener))
@@ -190,13 +190,13 @@ func TestStrangersLeaveRoomForThePasswordsOfKnownDevices(t *testing.T) {
 	ann.do(&pb.SetPasswordRequest{Password: "a better one"})
 }
 
-func TestADeviceDescribesItselfInOneLine(t *testing.T) {
+func TestDevice_DescriptionIsOneLine(t *testing.T) {
 	eve := newFixture(t).app()
 	eve.is.Model = "In the same network\n\n\n"
 	eve.refused(&pb.SendCodeRequest{To: annMail}, entity.Invalid)
 }
 
-func TestANewPasswordEndsWhatTheOldOneHasBegun(t *testing.T) {
+func TestPassword_ChangeCancelsPendingSignIns(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true)
 	ann, nextDoor, eve := fx.app(), fx.app(), fx.stranger(1)
 	ann.finish(signUp(gardener))
@@ -224,7 +224,7 @@ func (a *app) disowns(other *app) {
 	a.do(&pb.RecognizeDeviceRequest{DeviceId: other.claims().Device, Stranger: true})
 }
 
-func TestTheDevicesThatAStrangerHasLinkedLeaveWithThem(t *testing.T) {
+func TestDisown_RemovesLinkedDevices(t *testing.T) {
 	fx := newFixture(t)
 	ann, eve := fx.app().signIn(annMail), fx.app().signIn(annMail)
 	between := eve.links()
@@ -236,7 +236,7 @@ func TestTheDevicesThatAStrangerHasLinkedLeaveWithThem(t *testing.T) {
 	tablet.do(&pb.ListDevicesRequest{})
 }
 
-func TestTheCredentialsThatAStrangerHasAddedLeaveWithThem(t *testing.T) {
+func TestDisown_RemovesAddedCredentials(t *testing.T) {
 	fx := newFixture(t)
 	ann, laptop := fx.app().signIn(annMail), fx.app().signIn(annMail)
 	laptop.do(&pb.AddCredentialRequest{Proof: laptop.code(annNumber)})
@@ -260,7 +260,7 @@ func TestTheCredentialsThatAStrangerHasAddedLeaveWithThem(t *testing.T) {
 	}
 }
 
-func TestAFoundPhoneGainsNothingByCallingTheOwnerAStranger(t *testing.T) {
+func TestDisown_GivesStolenPhoneNothing(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true)
 	found, ann := fx.app(), fx.app()
 	found.finish(signUp(gardener))
@@ -273,7 +273,7 @@ func TestAFoundPhoneGainsNothingByCallingTheOwnerAStranger(t *testing.T) {
 	}
 }
 
-func TestADeviceThatWaitsTakesNobodysPlace(t *testing.T) {
+func TestPendingDevice_EvictsNoOther(t *testing.T) {
 	for _, limit := range []string{"max_devices", "max_devices_per_platform"} {
 		t.Run(limit, func(t *testing.T) {
 			fx := newFixture(t, limit, 1, "codes_per_day", 20)
@@ -302,7 +302,7 @@ func TestADeviceThatWaitsTakesNobodysPlace(t *testing.T) {
 	}
 }
 
-func TestASuspensionOutlastsTheAccount(t *testing.T) {
+func TestSuspension_OutlastsAccount(t *testing.T) {
 	fx := newFixture(t)
 	eve, spare := fx.app().signIn(annMail), fx.app().signIn("spare@example.org")
 	eve.do(&pb.AddCredentialRequest{Proof: eve.code(annNumber)})
@@ -320,7 +320,7 @@ func TestASuspensionOutlastsTheAccount(t *testing.T) {
 	fx.app().signIn(annMail).list()
 }
 
-func TestNobodySignsUpBeforeANameHasHeardOfAnErasure(t *testing.T) {
+func TestSignUp_WaitsForErasureToReachName(t *testing.T) {
 	fx := newFixture(t)
 	eve, again := fx.app().signIn(annMail), fx.app()
 	eve.do(&pb.DeleteAccountRequest{UserId: eve.tokens.UserId})
@@ -337,7 +337,7 @@ func (fx *fixture) moderate(req proto.Message) {
 	must(fx.t, err)
 }
 
-func TestANumberThatLeavesASuspendedAccountIsBarred(t *testing.T) {
+func TestSuspension_BarsRemovedNumber(t *testing.T) {
 	fx := newFixture(t)
 	eve, again := fx.app().signIn(annNumber), fx.app()
 	eve.do(&pb.SetPasswordRequest{Password: password, Second: true})
@@ -348,7 +348,7 @@ func TestANumberThatLeavesASuspendedAccountIsBarred(t *testing.T) {
 	again.refused(with(again.code(annNumber)), entity.Denied)
 }
 
-func TestAChildDoesNotComeBackWithTheSameNumber(t *testing.T) {
+func TestSignUp_BarsUnderageNumber(t *testing.T) {
 	for name, leave := range map[string]func(kim *app){
 		"erased": func(kim *app) {
 			kim.moderate(&pb.CorrectAgeRequest{UserId: kim.tokens.UserId, BirthDate: "2020-01-01", Erase: true})
@@ -373,7 +373,7 @@ func TestAChildDoesNotComeBackWithTheSameNumber(t *testing.T) {
 	}
 }
 
-func TestADeviceThatWaitsDownloadsNoCopy(t *testing.T) {
+func TestPendingDevice_CannotExport(t *testing.T) {
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.ExportRequest{})
@@ -388,7 +388,7 @@ func TestADeviceThatWaitsDownloadsNoCopy(t *testing.T) {
 	}
 }
 
-func TestEachDeviceThatLeavesWithAStrangerWaitsAgain(t *testing.T) {
+func TestDisown_RemovedDevicesWaitAgain(t *testing.T) {
 	fx, ann := settled(t, annMail)
 	first, second := fx.stranger(1).signIn(annMail), fx.stranger(2).signIn(annMail)
 	ann.disowns(first)
@@ -397,7 +397,7 @@ func TestEachDeviceThatLeavesWithAStrangerWaitsAgain(t *testing.T) {
 	second.signIn(annMail).refused(allOthers(), entity.Denied)
 }
 
-func TestADeviceThatWaitsLearnsNoAddressOfACalendar(t *testing.T) {
+func TestPendingDevice_CannotReadCalendarURL(t *testing.T) {
 	fx := newFixture(t)
 	ann := fx.app().signIn(annMail)
 	ann.do(&pb.OpenCalendarRequest{})

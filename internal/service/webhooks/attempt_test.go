@@ -21,7 +21,7 @@ import (
 	"kith/internal/outbound"
 )
 
-func TestADeliveryIsSignedWithEverySecret(t *testing.T) {
+func TestAttempt_SignedWithEverySecret(t *testing.T) {
 	s, got := endpointOf(t, status(204))
 	hook := local(s.URL + "/hook?key=value")
 	hook.Secret = secret(firstKey) + " " + secret(secondKey)
@@ -60,7 +60,7 @@ func TestADeliveryIsSignedWithEverySecret(t *testing.T) {
 	}
 }
 
-func TestABodyIsTheEventAsClientsGetIt(t *testing.T) {
+func TestAttempt_BodyMatchesClientEvent(t *testing.T) {
 	s, got := endpointOf(t, status(200))
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	fx.says(7, "a < b & \"c\"\n")
@@ -81,7 +81,7 @@ func TestABodyIsTheEventAsClientsGetIt(t *testing.T) {
 	}
 }
 
-func TestTheStatusDecidesWhetherATaskIsDone(t *testing.T) {
+func TestAttempt_StatusDecidesOutcome(t *testing.T) {
 	cases := []struct {
 		status int
 		want   outcome
@@ -107,7 +107,7 @@ func TestTheStatusDecidesWhetherATaskIsDone(t *testing.T) {
 	}
 }
 
-func TestARedirectIsNotFollowed(t *testing.T) {
+func TestAttempt_IgnoresRedirect(t *testing.T) {
 	aim, got := endpointOf(t, status(200))
 	for _, code := range []int{301, 302, 303, 307, 308} {
 		s, _ := endpointOf(t, func(rw http.ResponseWriter, r *http.Request) { http.Redirect(rw, r, aim.URL, code) })
@@ -119,7 +119,7 @@ func TestARedirectIsNotFollowed(t *testing.T) {
 	}
 }
 
-func TestNoProxyIsAsked(t *testing.T) {
+func TestAttempt_IgnoresProxy(t *testing.T) {
 	if outbound.NewTransport(true).Proxy != nil {
 		t.Error("the environment could send deliveries elsewhere")
 	}
@@ -137,7 +137,7 @@ func flood(rw http.ResponseWriter, wrote chan<- int) {
 	}
 }
 
-func TestAnEndlessAnswerIsLeftUnread(t *testing.T) {
+func TestAttempt_LimitsResponseBody(t *testing.T) {
 	wrote := make(chan int, 1)
 	s, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { flood(rw, wrote) })
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
@@ -151,7 +151,7 @@ func TestAnEndlessAnswerIsLeftUnread(t *testing.T) {
 	}
 }
 
-func TestAnEndlessHeaderIsLeftUnread(t *testing.T) {
+func TestAttempt_LimitsResponseHeader(t *testing.T) {
 	s, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) {
 		for i := range 2 * outbound.MaxResponseBytes / 1000 {
 			rw.Header().Set(fmt.Sprint("X-", i), strings.Repeat("x", 1000))
@@ -167,7 +167,7 @@ func TestAnEndlessHeaderIsLeftUnread(t *testing.T) {
 // stalled does not respond before the attempt has ended.
 func stalled(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
-func TestASlowHeaderIsLate(t *testing.T) {
+func TestAttempt_SlowHeaderTimesOut(t *testing.T) {
 	s, _ := endpointOf(t, stalled)
 	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	fx.unrestricted.ResponseHeaderTimeout = time.Millisecond
@@ -179,7 +179,7 @@ func TestASlowHeaderIsLate(t *testing.T) {
 }
 
 // The status is in the header, so a body that never ends does not matter.
-func TestASlowBodyIsDelivered(t *testing.T) {
+func TestAttempt_SlowBodySucceeds(t *testing.T) {
 	s, _ := endpointOf(t, func(rw http.ResponseWriter, r *http.Request) {
 		rw.WriteHeader(200)
 		if err := http.NewResponseController(rw).Flush(); err == nil {
@@ -195,7 +195,7 @@ func TestASlowBodyIsDelivered(t *testing.T) {
 	}
 }
 
-func TestACertificateMustBeValid(t *testing.T) {
+func TestAttempt_NeedsValidCertificate(t *testing.T) {
 	s := httptest.NewUnstartedServer(status(200))
 	s.Config.ErrorLog = log.New(io.Discard, "", 0) // It would log every failed handshake.
 	s.StartTLS()
@@ -229,7 +229,7 @@ func TestACertificateMustBeValid(t *testing.T) {
 	}
 }
 
-func TestNobodyListens(t *testing.T) {
+func TestAttempt_ConnectionRefused(t *testing.T) {
 	s, _ := endpointOf(t, status(200))
 	s.Close()
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
@@ -258,7 +258,7 @@ func hijack(t testing.TB, bytes string) http.HandlerFunc {
 
 // Whatever an endpoint does, the log and the errors contain nothing of the event, the URL or
 // the secret. The host stores the errors of tasks that it gives up.
-func TestNoSecretsAreLogged(t *testing.T) {
+func TestAttempt_LogsNoSecrets(t *testing.T) {
 	answers := map[string]http.HandlerFunc{
 		"a status":          status(500),
 		"gone":              status(410),
@@ -289,7 +289,7 @@ func TestNoSecretsAreLogged(t *testing.T) {
 	}
 }
 
-func TestAnEventThatCannotBeReadIsRetried(t *testing.T) {
+func TestAttempt_RetriesUnreadableEvent(t *testing.T) {
 	s, got := endpointOf(t, status(200))
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	fx.says(1, "hello")
@@ -302,7 +302,7 @@ func TestAnEventThatCannotBeReadIsRetried(t *testing.T) {
 	}
 }
 
-func TestADeletedEventIsNotSent(t *testing.T) {
+func TestAttempt_SkipsDeletedEvent(t *testing.T) {
 	s, got := endpointOf(t, status(200))
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(s.URL)})
 	if err := fx.perform(1, 1); err != nil || fx.counted("acme", vanished) != 1 || len(got) > 0 {
@@ -310,7 +310,7 @@ func TestADeletedEventIsNotSent(t *testing.T) {
 	}
 }
 
-func TestEventsOfATenantWithoutAWebhookAreNotSent(t *testing.T) {
+func TestAttempt_SkipsTenantWithoutWebhook(t *testing.T) {
 	fx := serving(t, map[string]outbound.Webhook{"bolt": {}})
 	fx.says(1, "hello")
 	for tenant := range entity.Tenant(4) {
@@ -325,7 +325,7 @@ func TestEventsOfATenantWithoutAWebhookAreNotSent(t *testing.T) {
 
 // However a URL writes the address of this machine, even as a name that resolves to it, it
 // is refused.
-func TestAURLCannotLeadToThisMachine(t *testing.T) {
+func TestAttempt_NeverDialsLoopback(t *testing.T) {
 	connections := make(chan net.Conn, 100)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -29,7 +29,7 @@ func (fx *fixture) beginCheck(user, text string) <-chan entity.Outcome {
 	return over
 }
 
-func TestATenantChecksMessages(t *testing.T) {
+func TestCheck(t *testing.T) {
 	answers := map[string]http.HandlerFunc{
 		"fine":   status(204),
 		"polite": func(rw http.ResponseWriter, _ *http.Request) { _, _ = rw.Write([]byte("{}")) },
@@ -70,13 +70,13 @@ func TestATenantChecksMessages(t *testing.T) {
 	}
 }
 
-func TestWhoHasNoWebhookHasNoCheck(t *testing.T) {
+func TestCheck_SkippedWithoutWebhook(t *testing.T) {
 	if out := serving(t, nil).checked("hello"); out.Err == nil {
 		t.Errorf("there was the answer %v, want none", out.Reply)
 	}
 }
 
-func TestAnEndpointThatAnswersIsAskedWhateverItHasRefused(t *testing.T) {
+func TestCheck_RefusalsDoNotOpenBreaker(t *testing.T) {
 	var code atomic.Int64
 	server, _ := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
 	for what, fail := range map[string]func(*fixture){
@@ -97,7 +97,7 @@ func TestAnEndpointThatAnswersIsAskedWhateverItHasRefused(t *testing.T) {
 	}
 }
 
-func TestABurstOfChecksIsRefusedAndLeavesRoomForOthers(t *testing.T) {
+func TestCheck_BurstLeavesCapacity(t *testing.T) {
 	fx := serving(t, map[string]outbound.Webhook{"acme": local("http://127.0.0.1:1")})
 	fx.checks, fx.senders[sender{1, "ann"}] = maxChecks/2, &senderChecks{checks: maxChecks / 2}
 	for user, want := range map[string]bool{"ann": true, "bob": false} {
@@ -107,7 +107,7 @@ func TestABurstOfChecksIsRefusedAndLeavesRoomForOthers(t *testing.T) {
 	}
 }
 
-func TestOneSenderCannotMakeAnEndpointCountAsDown(t *testing.T) {
+func TestCheck_OneSenderCannotOpenBreaker(t *testing.T) {
 	var asked atomic.Int32
 	var working atomic.Bool
 	free := make(chan struct{})
@@ -139,7 +139,7 @@ func TestOneSenderCannotMakeAnEndpointCountAsDown(t *testing.T) {
 	}
 }
 
-func TestAnEndpointGetsOneCheckOfASenderAtATime(t *testing.T) {
+func TestCheck_OneAtATimePerSender(t *testing.T) {
 	var working atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		defer working.Add(-1)

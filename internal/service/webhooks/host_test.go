@@ -187,7 +187,7 @@ func (p *recorder) inOrder(t testing.TB, last map[uint64]uint64) {
 	}
 }
 
-func TestEventsOfAConversationComeInOrderHoweverOftenTheyFail(t *testing.T) {
+func TestDelivery_OrderedDespiteFailures(t *testing.T) {
 	p := newRecorder(t)
 	p.flaky.Store(true)
 	r := newHostFixture(t, p.url)
@@ -205,7 +205,7 @@ func TestEventsOfAConversationComeInOrderHoweverOftenTheyFail(t *testing.T) {
 
 // If there are more events than the host keeps in memory for one conversation, the others
 // wait in the store, also across a restart.
-func TestEventsComeInOrderAfterALongOutage(t *testing.T) {
+func TestDelivery_OrderedAfterOutage(t *testing.T) {
 	p := newRecorder(t)
 	p.down.Store(true)
 	r := newHostFixture(t, p.url)
@@ -226,7 +226,7 @@ func TestEventsComeInOrderAfterALongOutage(t *testing.T) {
 	r.stop()
 }
 
-func TestARevokedMessageIsSentWithoutContent(t *testing.T) {
+func TestDelivery_OmitsRevokedContent(t *testing.T) {
 	p := newRecorder(t)
 	p.down.Store(true)
 	r := newHostFixture(t, p.url)
@@ -249,7 +249,7 @@ func TestARevokedMessageIsSentWithoutContent(t *testing.T) {
 	r.stop()
 }
 
-func TestDeadLettersCanBeReplayed(t *testing.T) {
+func TestDelivery_ReplaysDeadLetters(t *testing.T) {
 	p := newRecorder(t)
 	p.down.Store(true)
 	r := newHostFixture(t, p.url)

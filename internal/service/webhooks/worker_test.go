@@ -46,7 +46,7 @@ func (fx *fixture) inFlight(t entity.Tenant) int {
 
 // One tenant's endpoint hangs, and thousands of its events wait. Other tenants' events are
 // still delivered.
-func TestAnEndpointThatHangsDelaysNoOtherTenant(t *testing.T) {
+func TestWorker_HangingEndpointDelaysNoOtherTenant(t *testing.T) {
 	hangs, url := newBlockingEndpoint(t)
 	good, _ := endpointOf(t, status(200))
 	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(url), "bolt": local(good.URL), "core": local(good.URL)})
@@ -85,7 +85,7 @@ func TestAnEndpointThatHangsDelaysNoOtherTenant(t *testing.T) {
 
 // If there can be only one attempt at a time, tenants take turns, however many tasks
 // each has.
-func TestTenantsTakeTurns(t *testing.T) {
+func TestWorker_TenantsTakeTurns(t *testing.T) {
 	good, got := endpointOf(t, status(200))
 	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(good.URL), "bolt": local(good.URL)})
 	fx.maxInFlight = 1
@@ -111,7 +111,7 @@ func TestTenantsTakeTurns(t *testing.T) {
 	}
 }
 
-func TestAFailingEndpointGetsOneAttemptAtATime(t *testing.T) {
+func TestWorker_SerializesFailingEndpoint(t *testing.T) {
 	g, url := newBlockingEndpoint(t)
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(url)})
 	fx.says(1, "hello")
@@ -154,7 +154,7 @@ func TestAFailingEndpointGetsOneAttemptAtATime(t *testing.T) {
 
 // While an endpoint is down, its tasks fail at once with its last error, so that the host can
 // give up those that are too old. Occasionally one of them is attempted.
-func TestAnEndpointThatIsDownGetsFewAttempts(t *testing.T) {
+func TestWorker_BreakerLimitsAttempts(t *testing.T) {
 	var code atomic.Int32
 	code.Store(http.StatusBadGateway)
 	s, got := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
@@ -200,7 +200,7 @@ func TestAnEndpointThatIsDownGetsFewAttempts(t *testing.T) {
 }
 
 // Somebody may be able to provoke an error, for example with a name that a firewall refuses.
-func TestEventsThatAnEndpointRefusesHoldBackNoOtherConversation(t *testing.T) {
+func TestWorker_RefusalsDelayNoOtherConversation(t *testing.T) {
 	var code atomic.Int32
 	code.Store(http.StatusForbidden)
 	s, got := endpointOf(t, func(rw http.ResponseWriter, _ *http.Request) { rw.WriteHeader(int(code.Load())) })
@@ -229,7 +229,7 @@ func TestEventsThatAnEndpointRefusesHoldBackNoOtherConversation(t *testing.T) {
 
 // A changed URL or secret is used from the next attempt on, even if the old endpoint was down
 // and got no attempts.
-func TestAChangedWebhookIsUsedAtOnce(t *testing.T) {
+func TestWorker_AppliesChangeImmediately(t *testing.T) {
 	dead, _ := endpointOf(t, status(500))
 	alive, got := endpointOf(t, status(204))
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(dead.URL)})
@@ -276,7 +276,7 @@ func TestAChangedWebhookIsUsedAtOnce(t *testing.T) {
 	}
 }
 
-func TestTasksAboveTheLimitAreRefused(t *testing.T) {
+func TestWorker_FullQueueRefuses(t *testing.T) {
 	g, url := newBlockingEndpoint(t)
 	fx := newFixture(t, map[string]outbound.Webhook{"acme": local(url)})
 	fx.maxWaiting = 2
@@ -295,7 +295,7 @@ func TestTasksAboveTheLimitAreRefused(t *testing.T) {
 	}
 }
 
-func TestStopReportsTheOutcomeOfEveryTask(t *testing.T) {
+func TestStop_ReportsEveryOutcome(t *testing.T) {
 	before := goleak.IgnoreCurrent()
 	t.Cleanup(func() { goleak.VerifyNone(t, before) }) // After the endpoint was closed.
 	g, url := newBlockingEndpoint(t)
@@ -335,7 +335,7 @@ func TestStopReportsTheOutcomeOfEveryTask(t *testing.T) {
 	}
 }
 
-func TestStopLetsAttemptsInProgressFinish(t *testing.T) {
+func TestStop_FinishesAttempts(t *testing.T) {
 	g, url := newBlockingEndpoint(t)
 	fx := serving(t, map[string]outbound.Webhook{"acme": local(url)})
 	fx.says(1, "hello")
@@ -353,7 +353,7 @@ func TestStopLetsAttemptsInProgressFinish(t *testing.T) {
 	}
 }
 
-func TestStopClosesAllConnections(t *testing.T) {
+func TestStop_ClosesConnections(t *testing.T) {
 	closed := make(chan struct{}, 1)
 	s := httptest.NewUnstartedServer(status(204))
 	s.Config.ConnState = func(_ net.Conn, now http.ConnState) {
@@ -374,7 +374,7 @@ func TestStopClosesAllConnections(t *testing.T) {
 	wait(t, closed)
 }
 
-func TestEventsThatAreDroppedWithTheirWebhookAreLoggedOnce(t *testing.T) {
+func TestWorker_LogsDroppedEventsOnce(t *testing.T) {
 	fx := serving(t, nil)
 	for seq := range uint64(3) {
 		wait(t, fx.begin(1, seq))
@@ -384,7 +384,7 @@ func TestEventsThatAreDroppedWithTheirWebhookAreLoggedOnce(t *testing.T) {
 	}
 }
 
-func TestASignatureHasTheTimeOfTheServer(t *testing.T) {
+func TestAttempt_SignedWithServerTime(t *testing.T) {
 	server, got := endpointOf(t, status(204))
 	fx := serving(t, nil)
 	fx.config.SignedAt = func() time.Time { return time.Unix(17, 0) }
