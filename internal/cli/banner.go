@@ -16,7 +16,7 @@ import (
 // people are for trying out a new server.
 var people = []string{"ann", "bob", "cat"}
 
-// A banner is what a node says when it is ready.
+// banner holds the addresses that a node prints when it is ready.
 type banner struct {
 	WebSocket string `json:"websocket"`
 	TCP       string `json:"tcp,omitempty"`

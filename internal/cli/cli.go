@@ -1,4 +1,4 @@
-// Package cli is the command line of the program. Each subcommand has a file.
+// Package cli implements the kith command line, with one file per subcommand.
 package cli
 
 import (

@@ -16,7 +16,7 @@ import (
 	"kith/loadtest/exit"
 )
 
-// ClientFlags select the server and the user for a command.
+// ClientFlags select the server to connect to and the user to act as.
 type ClientFlags struct {
 	File    string   `name:"config" short:"c" placeholder:"FILE" help:"Configuration file of the server, for its addresses and keys. Default: $$KITH_CONFIG, or none."`
 	DataDir string   `name:"data-dir" placeholder:"DIR" help:"Data folder of the server, for --as (data_dir; default: data)."`

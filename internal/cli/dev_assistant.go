@@ -16,7 +16,8 @@ import (
 // standInPace is the time for one word: slow enough to watch an answer grow, and to stop it.
 const standInPace = 40 * time.Millisecond
 
-// A fakeAssistant is the assistant of kith dev. It is served on loopback, so that it is reached like a real model.
+// fakeAssistant is the model server of `kith dev`. It listens on loopback, so it is called like a
+// real one.
 type fakeAssistant struct {
 	server *http.Server
 	url    string

@@ -78,7 +78,7 @@ const (
 // errEnough ends a feed at its limit.
 var errEnough = errors.New("enough")
 
-// A logReplay is one replay.
+// logReplay is one replay of an IRC log into a group.
 type logReplay struct {
 	cmd *FeedCmd
 	cfg config.Config

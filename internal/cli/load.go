@@ -98,7 +98,7 @@ func (f nodeFlags) allow(c *loadFlags) error {
 	return nil
 }
 
-// messageFlags are the flags of loads with messages.
+// messageFlags are the flags of the loads that send messages.
 type messageFlags struct {
 	Rate     int           `default:"${rate=0}" help:"Messages a second of all senders together. They are due whatever the server does, and latency counts from then: an open loop. 0 is a closed loop."`
 	InFlight int           `name:"inflight" default:"8" help:"Largest number of unfinished messages of each sender; in an open loop, of those without an acknowledgement."`

@@ -76,7 +76,7 @@ func (c *LoadStormCmd) Run() error {
 	return c.measure(plan, loadtest.StormConnections(plan), loadtest.Storm)
 }
 
-// churnFlags are the flags of the loads whose people come and go.
+// churnFlags are the flags of the loads whose users disconnect and reconnect.
 type churnFlags struct {
 	loadFlags
 	messageFlags

@@ -17,7 +17,7 @@ import (
 	"kith/loadtest/result"
 )
 
-// outputFlags name the files that can be made from a result.
+// outputFlags name the CSV and HTML files to write a result to.
 type outputFlags struct {
 	CSV  string `name:"csv" placeholder:"FILE" help:"Also write the figures, the parameters and each second as CSV; - is standard output."`
 	HTML string `name:"html" placeholder:"FILE" help:"Also write a page with plots, as one file that needs no network; - is standard output."`

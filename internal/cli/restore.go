@@ -70,7 +70,7 @@ DEST/fingerprints: it then creates new keys, which signs everybody out.
 // Run restores.
 func (c *RestoreCmd) Run() error { return c.Execute(os.Stdout, os.Stderr) }
 
-// A restoreReport is what --json prints.
+// restoreReport is the output of `kith restore --json`.
 type restoreReport struct {
 	From     string `json:"from"`
 	DataDir  string `json:"data_dir"`
@@ -282,7 +282,7 @@ func objectsBeside(store, filesDir string) (string, error) {
 	return "", nil
 }
 
-// A salvageReport is what --json prints after --salvage.
+// salvageReport is the output of `kith restore --salvage --json`.
 type salvageReport struct {
 	From    string   `json:"from"`
 	DataDir string   `json:"data_dir"`

@@ -111,7 +111,7 @@ func (c *TailCmd) channel() (name string, conversation uint64, err error) {
 	return c.Log + id, 0, err
 }
 
-// A tailPrinter prints events, as text or as JSON.
+// tailPrinter prints the events of one log, as text or JSON.
 type tailPrinter struct {
 	out          io.Writer
 	colours      palette

@@ -72,7 +72,7 @@ func (c *TailCmd) greeting() string {
 	return "watching all conversations, without their contents; Ctrl-C ends it"
 }
 
-// A tailAllPrinter prints events of many conversations.
+// tailAllPrinter prints the events of all conversations.
 type tailAllPrinter struct {
 	out     io.Writer
 	colours palette
@@ -80,7 +80,7 @@ type tailAllPrinter struct {
 	names   int // width of the column of names
 }
 
-// A tailRecord is an event with its conversation, as a line of JSON.
+// tailRecord is an event with its tenant and conversation, printed as one line of JSON.
 type tailRecord struct {
 	Tenant         string `json:"tenant"`
 	ConversationID uint64 `json:"conversation_id"`

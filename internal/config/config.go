@@ -1,5 +1,6 @@
-// Package config reads the configuration of a server from a file, the environment and flags. It checks it, shows
-// it, and says what follows from it: addresses, folders, keys, and the policy of each tenant.
+// Package config loads a server's configuration from a file, the environment and flags. It
+// validates and formats the settings, and derives addresses, directories, keys and each tenant's
+// policy from them.
 package config
 
 import (

@@ -13,7 +13,7 @@ import (
 	"kith/internal/service/signin"
 )
 
-// A Diagnostic is an error in a configuration.
+// Diagnostic is a configuration error with its file and line.
 type Diagnostic struct {
 	File string `json:"file,omitempty"`
 	Line int    `json:"line,omitempty"` // 0: not in the file

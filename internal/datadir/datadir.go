@@ -1,5 +1,5 @@
-// Package datadir knows what is in a data folder beside the store: the names, the fingerprints of keys, and the
-// list of erased people. A running server uses it, and so does a restore.
+// Package datadir manages the files of a data directory other than the store: their names, key
+// fingerprints and the list of erased users. Both the server and `kith restore` use it.
 package datadir
 
 import (

@@ -50,7 +50,7 @@ func (t *Town) upload(ctx context.Context, p *resident, scene string) (*pb.Media
 	return &pb.Media{Ref: ref}, nil
 }
 
-// A landscape is a picture of the sun, or the moon, over hills and the sea.
+// landscape is a generated image of the sun or moon over hills and the sea.
 type landscape struct {
 	sky               [3]rgb // from above
 	far, near, sea    rgb
@@ -97,7 +97,7 @@ func (l landscape) paintColumn(img *image.RGBA, column int) {
 	}
 }
 
-// A rgb has red, green and blue from 0 to 255.
+// rgb is a colour with components from 0 to 255.
 type rgb [3]float64
 
 // mix mixes in a share of another paint.

@@ -13,7 +13,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A action is a call that a user makes.
+// action is a call that a user makes.
 type action struct {
 	by, method string
 	req, resp  proto.Message

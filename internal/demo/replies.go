@@ -11,7 +11,7 @@ import (
 	"kith/actors/pb"
 )
 
-// visitorMessage is a message of a visitor that one of the residents has received.
+// visitorMessage is a visitor's message that a resident has received.
 type visitorMessage struct {
 	by           *resident
 	conversation uint64
@@ -43,7 +43,7 @@ func (t *Town) isVisitor(user string) bool {
 	return user != "" && (p == nil || p.Visitor)
 }
 
-// An replyJob is an answer in preparation.
+// replyJob is a reply that a resident is about to send.
 type replyJob struct {
 	by    *resident
 	seq   uint64

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// An schedule is a list of planned actions, ordered by time.
+// schedule is a list of planned actions, ordered by time.
 type schedule struct {
 	entries []entry
 	timer   *time.Timer

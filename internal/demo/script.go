@@ -81,7 +81,7 @@ type Line struct {
 	Meetup    *Meetup // makes a post a gathering, with Text as its title
 }
 
-// A Meetup is a gathering that is to come.
+// Meetup is an upcoming meetup.
 type Meetup struct {
 	Day            time.Weekday
 	Begins, Lasts  time.Duration // Begins is from midnight

@@ -1,7 +1,6 @@
-// Package demo simulates the people of a small town by the sea, who use a server. They talk to
-// each other and to visitors. Their messages are in the folder talk, in files that are easy to
-// change. The rules for their answers are in replies.go. They are ordinary users: each has
-// their own connection and calls public methods.
+// Package demo simulates the residents of a small seaside town, who chat with each other and with
+// visitors. Their messages are text files in the script directory, and replies.go decides how they
+// answer. Residents are ordinary users: each has a connection and calls public methods.
 package demo
 
 import (

@@ -1,5 +1,5 @@
-// Package export writes the copy of everything that a server stores about a person: a ZIP file with
-// pages that a browser shows, and the same as JSON.
+// Package export writes a user's data export: a ZIP file with everything the server stores about
+// them, as HTML pages and as JSON.
 //
 //	index.html, index.json          the chats, and what is stored about the person
 //	you/1.html, you/1.json, …       the rows about them, with the reason for which each is stored

@@ -25,7 +25,7 @@ import (
 	"kith/internal/export"
 )
 
-// A testServer is a server with people who talk.
+// testServer is a simulated server whose users exchange messages.
 type testServer struct {
 	*sim.Server
 	t     *testing.T

@@ -19,7 +19,7 @@ import (
 // when the copy has to end.
 type Fetch func(place *pb.FilePlace) (*OpenFile, error)
 
-// A OpenFile is an open file.
+// OpenFile is an uploaded file that is open for reading.
 type OpenFile struct {
 	io.ReadCloser
 	Kind pb.FileFacts_Kind

@@ -12,7 +12,7 @@ const (
 	pageBytes = 512 << 10
 )
 
-// A pager is a series of pages of limited size, each as HTML and as JSON. Only the current page is in
+// pager writes a series of size-limited pages, each as HTML and JSON. Only the current page is in
 // memory.
 type pager struct {
 	w           *writer
@@ -26,7 +26,7 @@ type pager struct {
 	open        bool // the last section is open in the current page
 }
 
-// pageData is the JSON of a page.
+// pageData is the JSON form of a page.
 type pageData struct {
 	ConversationID uint64            `json:"conversation_id,omitempty"`
 	About          []string          `json:"about,omitempty"`  // what a conversation that they run says about itself

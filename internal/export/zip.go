@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// zipWriter are the files of a ZIP, written one after another.
+// zipWriter writes the entries of a ZIP file in sequence and records them in the manifest.
 type zipWriter struct {
 	zip      *zip.Writer
 	at       time.Time
@@ -29,6 +29,7 @@ type manifest struct {
 	Files    []manifestEntry `json:"files"` // About 200 bytes of memory for each.
 }
 
+// manifestEntry describes one file of the export.
 type manifestEntry struct {
 	Path   string `json:"path"`
 	Bytes  int64  `json:"bytes"`

@@ -33,7 +33,7 @@ const messages = "conversations/<id>/messages"
 // technical is the title of data that is in no export, because it only makes the server work.
 const technical = "technical data"
 
-// A inventoryItem is a table with data about people.
+// inventoryItem describes a table that holds personal data.
 type inventoryItem struct{ retention, title, purpose string }
 
 // DataInventory returns the list of what the server stores about people, for what and for how long, in

@@ -1,6 +1,5 @@
-// Package legal has the texts that people accept before they use a server. Kith's own text is
-// in the folder kith. An operator can have a folder of their own for each tenant; both have the
-// same form:
+// Package legal loads the terms that users accept before using a server. The default terms are in
+// the kith directory. An operator can supply a directory per tenant, with the same layout:
 //
 //	1/version.toml   from = 2027-01-01    the day from which the version applies
 //	                 material = true      people who have accepted an earlier version accept it again

@@ -133,7 +133,7 @@ func (c *Client) Chat(ctx context.Context, req Request, write func(text string) 
 	return a.end(a.read(ctx, resp))
 }
 
-// An responseReader is the state of one reply that is being read.
+// responseReader holds the state of reading one chat response.
 type responseReader struct {
 	limits  Limits
 	write   func(string) error
@@ -147,7 +147,7 @@ type responseReader struct {
 	result  Result
 }
 
-// A partialToolCall is a ToolCall that arrives in pieces.
+// partialToolCall is a ToolCall that is being assembled from chunks.
 type partialToolCall struct {
 	index     int
 	id, name  string

@@ -1,12 +1,13 @@
-// Package llm is the client for servers that speak the OpenAI API: chat, embeddings, moderations and
+// Package llm is a client for OpenAI-compatible servers: chat, embeddings, moderations and
 // transcriptions.
 //
-// The operator chooses the server, so it may be on a private network, but nothing that it sends is trusted. Every
-// wait and every size has a limit, redirects are not followed, and text is valid UTF-8 whatever arrives. No error
-// contains the key, the URL's path or anything that the server has sent, because its errors often repeat the question.
+// The operator chooses the server, so it may be on a private network, but its responses are
+// untrusted. All waits and sizes are limited, redirects are not followed, and returned text is
+// always valid UTF-8. Errors never contain the key, the URL's path or the response, which often
+// repeats the question.
 //
-// The client is written by hand. Those of the providers decode each piece by itself, which turns an emoji that is
-// split over two pieces into two question marks, and they count a comment that keeps the connection alive as progress.
+// The providers' SDKs are not used. They decode each chunk separately, which corrupts a character
+// split across chunks, and they count keep-alive comments as progress.
 package llm
 
 import (
@@ -74,7 +75,7 @@ var (
 	ErrTooLarge = errors.New("the model's answer is too large")
 )
 
-// A ProviderError is every error of a provider except those of the limits.
+// ProviderError is any failure of a provider other than an exceeded limit.
 type ProviderError struct {
 	Status     int           // of the response; 0: there was none
 	Transient  bool          // another attempt may succeed: 408, 429, 5xx, the network, a stream that breaks off

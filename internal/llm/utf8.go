@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// rawString is a string of JSON as it was sent, without its quotes. Package json would replace each half of a character
-// that is split over two pieces.
+// rawString is an undecoded JSON string without its quotes. Package json would replace both halves
+// of a character that is split across chunks.
 type rawString string
 
 func (s *rawString) UnmarshalJSON(b []byte) error {
@@ -25,8 +25,8 @@ func (s *rawString) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// A utf8Joiner decodes the pieces of a text. It keeps the beginning of a character until its end arrives: some bytes of
-// UTF-8, or the first half of a surrogate pair. What is never completed becomes U+FFFD.
+// utf8Joiner decodes streamed text. It buffers an incomplete UTF-8 sequence or surrogate pair until
+// the rest arrives. A character that is never completed becomes U+FFFD.
 type utf8Joiner struct {
 	held []byte
 	high rune // 0: there is none

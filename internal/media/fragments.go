@@ -8,7 +8,7 @@ const (
 	hasOffset, hasFirstFlags, haveDurations, haveSizes, haveFlags, haveDelays = 0x1, 0x4, 0x100, 0x200, 0x400, 0x800
 )
 
-// boxFields are the content of a box. After its end they are 0.
+// boxFields reads the content of an MP4 box. Fields past its end are 0.
 type boxFields []byte
 
 func (f *boxFields) next() (n uint32) {

@@ -48,7 +48,8 @@ var (
 	ErrBusy = errors.New("too many pictures are waiting")
 )
 
-// ImageInfo describes what Cleaner.Image has written. The thumbnails of an animation show its first frame.
+// ImageInfo describes the output of Cleaner.Image. The thumbnails of an animation show its first
+// frame.
 type ImageInfo struct {
 	// Width and Height are in pixels, as the picture is shown, after its orientation.
 	Width, Height int
@@ -97,7 +98,7 @@ func (c *Cleaner) Image(ctx context.Context, dst io.Writer, src io.ReaderAt, siz
 	return info, nil
 }
 
-// parsedImage is what the walk through a picture has found.
+// parsedImage holds an image's properties and the segments to keep.
 type parsedImage struct {
 	size        image.Point // as stored, before the orientation
 	orientation int         // as in Exif, 1 to 8; 0 if the file has none
@@ -199,7 +200,8 @@ func (p *parsedImage) firstFrame(in *source) (first image.Image, err error) {
 // sipBytes is less than the shortest pass over a large picture.
 const sipBytes = 32
 
-// chunkReader gives a decoder a few bytes at a time, so that it shares its core between passes that fit into one buffer.
+// chunkReader feeds a decoder a few bytes at a time, so that it yields its core even between passes
+// that fit in one buffer.
 type chunkReader struct {
 	io.Reader
 	source *source

@@ -22,7 +22,7 @@ import (
 	"golang.org/x/image/draw"
 )
 
-// cleanResult is the result of a Cleaner, cut into its parts.
+// cleanResult is the output of a Cleaner, split into its parts.
 type cleanResult struct {
 	ImageInfo
 	image, medium, small []byte

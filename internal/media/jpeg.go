@@ -36,7 +36,7 @@ const (
 	onlyPart      = "\x01\x01" // part 1 of 1
 )
 
-// jpegParser is the state of a walk through a JPEG.
+// jpegParser holds the state of parsing a JPEG file.
 type jpegParser struct {
 	*parsedImage
 	jfif         []byte

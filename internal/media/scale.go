@@ -5,7 +5,7 @@ import (
 	"math"
 )
 
-// A filterWeights says of which pixels in a line one scaled pixel is made.
+// filterWeights lists the source pixels of one scaled pixel, with their weights.
 type filterWeights struct {
 	first   int
 	weights []float32 // of the pixels from the first on; their sum is 1

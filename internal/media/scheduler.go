@@ -48,7 +48,7 @@ type Cleaner struct {
 	heldUp time.Time // Until when it counts that these were held up.
 }
 
-// A lease is what one file has of a Cleaner.
+// lease holds the memory and the core that a Cleaner has granted to one file.
 type lease struct {
 	cleaner *Cleaner
 	large   bool    // It leaves no memory for the largest picture that is not costly.

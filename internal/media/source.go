@@ -135,12 +135,13 @@ func (c *cursor) skipPast(b byte) {
 	}
 }
 
-// splicedFile is a file that is made of ranges of a source and of new bytes.
+// splicedFile is a file assembled from ranges of a source and new bytes.
 type splicedFile struct {
 	list []splice
 	size int64
 }
 
+// splice is a range of the source, or new bytes.
 type splice struct {
 	from, to int64
 	text     []byte // if it is nil, the range is meant

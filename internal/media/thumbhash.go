@@ -63,7 +63,7 @@ func channels(m *image.RGBA) (l, p, q, a []float64) {
 	return l, p, q, a
 }
 
-// dctCoefficients is a corner of the cosine transform of a channel.
+// dctCoefficients holds the low frequencies of a channel's cosine transform.
 type dctCoefficients struct {
 	mean, scale float64
 	strengths   []float64 // from 0 for -scale to 1 for scale

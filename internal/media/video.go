@@ -97,7 +97,8 @@ func cleanWithLease(ctx context.Context, f *os.File, share int, turn *lease) err
 	return nil
 }
 
-// videoParser collects the changes to a film, so that a broken one gets none.
+// videoParser collects the edits to a video before any is applied, so an invalid file stays
+// unchanged.
 type videoParser struct {
 	mp4
 	size           int64

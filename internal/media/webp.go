@@ -35,7 +35,7 @@ type webpFrame struct {
 	width, height int64 // 0 until it is complete
 }
 
-// webpParser is the state of a walk through a WebP.
+// webpParser holds the state of parsing a WebP file.
 type webpParser struct {
 	*parsedImage
 	c                         *cursor

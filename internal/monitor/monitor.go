@@ -1,6 +1,6 @@
-// Package monitor turns the metrics of a server into what an operator asks: how it is now, how it was,
-// and why messages are slow. The console and `kith top` show its answers. For those who have Prometheus,
-// grafana.json and alerts.yml ask the same questions.
+// Package monitor derives a server's current state, its history and the causes of slow messages
+// from its metrics. The console and `kith top` display the results. grafana.json and alerts.yml
+// offer the same for Prometheus.
 package monitor
 
 import (
@@ -52,7 +52,7 @@ type Mark struct {
 // What a Mark can be.
 const Start, Backup = "start", "backup"
 
-// A history is what outlasts a restart. It says nothing about any person.
+// history is the chart data that survives a restart. It contains no personal data.
 type history struct {
 	Points map[string][]Point `json:"points"` // by span, the oldest first
 	Marks  []Mark             `json:"marks"`

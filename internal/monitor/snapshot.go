@@ -10,7 +10,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// A snapshot is the metrics at one moment, or what has changed between two.
+// snapshot holds the metrics at one moment, or the difference between two moments.
 type snapshot struct {
 	at         time.Time
 	seconds    float64                // between the two
@@ -20,7 +20,7 @@ type snapshot struct {
 	methods    map[string]methodCalls // only those that were called, over sockets and HTTP together
 }
 
-// methodCalls are those of one method.
+// methodCalls counts and times the calls of one method.
 type methodCalls struct {
 	took        histogram
 	ok, refused float64

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Stats are what an operator wants to know, by name. One that is not known is missing, and never 0.
+// Stats holds values derived from the metrics, by name. An unknown value is absent, not 0.
 type Stats map[string]float64
 
 // The names of the figures. Durations are the 99th percentile.

@@ -43,7 +43,7 @@ var opened = time.Now()
 // machine's clock does not affect them.
 func monotonicNow() time.Time { return opened.Add(time.Since(opened)) }
 
-// monotonicVerifier converts the expiry of tokens to the time of steady.
+// monotonicVerifier verifies tokens and converts their expiry times to the clock of monotonicNow.
 type monotonicVerifier struct {
 	*auth.Cache
 	now func() time.Time

@@ -115,7 +115,7 @@ func (n *Node) shareLinkKey() error {
 	return nil
 }
 
-// A fileSyncState says whether a node has all files.
+// fileSyncState tracks whether this node has every file of its cluster.
 type fileSyncState struct {
 	requested, completed atomic.Uint64 // counts the occasions on which it may have missed one; and those that a look has followed
 	at                   atomic.Uint64 // as cluster.NodeInfo.FilesAt
@@ -243,7 +243,8 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 	return o.Host.StatusNow(), err
 }
 
-// localSubmitter is for the followers of the journal, which run on the leader: their queries need not ask the other nodes.
+// localSubmitter submits calls without consulting other nodes. Journal consumers use it, because
+// they run on the leader.
 type localSubmitter struct{ *cluster.Node }
 
 // Submit implements inward.Submitter.

@@ -44,7 +44,7 @@ type erasureList struct {
 	failure error // of the last write
 }
 
-// An tenantBackend stands for the servers of tenants.
+// tenantBackend forwards calls to the tenants' own servers.
 type tenantBackend interface {
 	host.ExternalResolver
 	Wants(entity.Tenant) bool // to hear of events
@@ -142,7 +142,7 @@ func (l *erasureList) update(lines ...datadir.Erasure) error {
 	return cmp.Or(done.unread, done.unwritten)
 }
 
-// A erasureWriteResult is the result of a write.
+// erasureWriteResult is the result of writing the erasure list.
 type erasureWriteResult struct {
 	people            []datadir.Erasure // all lines
 	unread, unwritten error

@@ -91,7 +91,7 @@ func (n *Node) fetchForExport(who entity.Caller, place *pb.FilePlace, allowed fu
 	return fetched, err
 }
 
-// A exportFileReader is a file for a copy, which may turn out to be damaged at its end.
+// exportFileReader reads a file for an export. Damage may only be detected at the end of the file.
 type exportFileReader struct{ io.ReadCloser }
 
 // Read implements io.Reader.

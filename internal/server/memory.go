@@ -39,10 +39,10 @@ const (
 	busyBytes = 16 << 20
 )
 
-// A memoryReleaser decides when to return memory to the system after a busy time. Otherwise Go only
-// collects garbage when the heap has tripled, or after two minutes, so that it stays large
-// after everybody has reconnected. For 15,000 silent connections it lowered the memory of
-// each from 4.3-5.7 to 2.7-3.0 KiB (kith load idle --spawn).
+// memoryReleaser decides when to return memory to the operating system after a burst of activity.
+// Go collects only when the heap has tripled or after two minutes, so the heap would stay large
+// after mass reconnects. With 15,000 idle connections this cut the memory per connection from
+// 4.3-5.7 to 2.7-3.0 KiB (kith load idle --spawn).
 type memoryReleaser struct {
 	allocated, collected uint64 // total allocated bytes at the last check and at the last collection
 	ticks                int    // number of checks in a row at which the server was idle

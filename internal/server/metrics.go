@@ -11,7 +11,7 @@ func (n *Node) briefRegisterer() prometheus.Registerer {
 	return teeRegisterer{n.Metrics, n.briefMetrics}
 }
 
-// teeRegisterer registers each metric in two places.
+// teeRegisterer registers each metric with two registries.
 type teeRegisterer [2]prometheus.Registerer
 
 func (r teeRegisterer) Register(c prometheus.Collector) error {

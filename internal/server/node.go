@@ -1,5 +1,6 @@
-// Package server is a running server. It opens the stores, puts the host and the parts of the gateway together, starts
-// and stops them in order, and does what the operator asks: backups, erasures, reloads.
+// Package server assembles and runs a Kith node. It opens the stores, connects the host, the
+// gateway and the services, and starts and stops them in order. It also implements the operator's
+// commands, such as backup, erasure and reload.
 package server
 
 import (

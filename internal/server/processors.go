@@ -13,8 +13,8 @@ import (
 	"kith/internal/legal/processors"
 )
 
-// effectiveConfig has the settings with which data is sent right now. After a reload these are neither those of the start nor those
-// of the file: some need a restart, and some may have failed.
+// effectiveConfig holds the settings that currently govern outgoing data. After a reload they can
+// differ from both the initial settings and the file, because some changes fail or need a restart.
 type effectiveConfig struct {
 	mu  sync.Mutex // guards config
 	cfg config.Config
@@ -43,7 +43,7 @@ func (n *Node) processorRegister(tenant entity.Tenant) processors.Register {
 	return processors.Register{}
 }
 
-// processorsService answers the service Processors.
+// processorsService implements the Processors service.
 type processorsService struct{ *Node }
 
 // Answer implements httpapi.Handler.

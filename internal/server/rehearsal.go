@@ -51,7 +51,8 @@ func (n *Node) rehearsalChecks() []httpapi.Check {
 	}}}
 }
 
-// A discardConsumer follower drops its events, and accepts every message.
+// discardConsumer replaces a journal consumer during a rehearsal. It drops all events and approves
+// every message.
 type discardConsumer struct{}
 
 // Wants implements host.Consumer.
@@ -72,7 +73,7 @@ func (discardConsumer) Answer(q *entity.PendingAsk, done func()) {
 	go done() // It ends when done returns.
 }
 
-// A readOnlyStore store can only be read.
+// readOnlyStore is an object store that is never modified.
 type readOnlyStore struct{ objects.Store }
 
 var errBorrowed = errors.New("a rehearsal does not change the files in files.dir or S3")

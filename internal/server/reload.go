@@ -15,9 +15,8 @@ import (
 	"kith/internal/config"
 )
 
-// reloadSignals receives SIGHUP, after which the node reads its configuration and the files in it
-// again. The log has a line for each change, and for each setting that is invalid or needs a
-// restart.
+// reloadSignals receives SIGHUP, which makes the node reload its configuration and the files it
+// names. Each change is logged, as is each setting that is invalid or needs a restart.
 type reloadSignals struct {
 	signals  chan os.Signal
 	terminal bool // the node stops when its terminal is closed

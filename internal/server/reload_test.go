@@ -22,7 +22,7 @@ import (
 	"kith/internal/config"
 )
 
-// A logBuffer is a log that a test reads while it is written.
+// logBuffer is a log that a test can read while it is being written.
 type logBuffer struct {
 	mu   sync.Mutex // guards what is below
 	text bytes.Buffer

@@ -14,6 +14,7 @@ func (o Operator) Tail(by string, req httpapi.TailRequest) (httpapi.TailResult, 
 	return o.tail(leaderTailRequest{by, req})
 }
 
+// leaderTailRequest is a tail request that is forwarded to the leader.
 type leaderTailRequest struct {
 	By      string
 	Request httpapi.TailRequest

@@ -1,9 +1,9 @@
-// Package processors is the register of those to whom people's data can leave the server.
+// Package processors is the register of third parties that can receive personal data.
 //
-// uses.go declares what each kind of receiver gets, in words that people read. The code that sends passes its data to
-// Use.Admit first, so a field that is added there and not here does not leave. It is not asked where the code has only one
-// value to send: a file for S3, and the beginning of a hash for the list of stolen passwords. Who the receivers are comes from
-// the settings with which the server runs (internal/config/processors.go), and nobody writes the list by hand.
+// uses.go declares the fields that each kind of recipient gets, with descriptions for users.
+// Senders pass their data to Use.Admit first, so an undeclared field is never sent. The exceptions
+// send a single value: a file to S3, and a hash prefix to the breached-password check. The list of
+// recipients is derived from the running configuration (internal/config/processors.go).
 package processors
 
 import (

@@ -1,5 +1,5 @@
-// Package fake is a server that speaks the OpenAI API and has no model. It stands in for one in tests, in
-// `kith dev` and in `kith load assistant`, and says so. The same request always gets the same answer:
+// Package fake is an OpenAI-compatible server without a model, for tests, `kith dev` and `kith load
+// assistant`. Its answers say that they are not from a model, and are deterministic:
 //
 //   - If earlier messages have sources, which are lines such as {"source":3,"from":"Ann","text":"…"}, it quotes those that
 //     share most words with the question, or else the latest, each followed by its number: [3].

@@ -1,7 +1,9 @@
-// Package moderation decides whether a question may go to a model, and whether its answer may go to a person.
+// Package moderation checks questions before they reach a model, and answers before they reach a
+// user.
 //
-// A text passes the tenant's rules, then its moderation endpoint and its webhook. Only a clear verdict lets it through: whatever
-// else these two answer means that they are down. No error and no verdict contains any of the text.
+// A text passes the tenant's rules, then its moderation endpoint and its webhook. Moderation fails
+// closed: any response other than a clear verdict counts as an outage. Errors and verdicts never
+// contain the text.
 package moderation
 
 import (

@@ -40,7 +40,7 @@ type remote interface {
 	close()
 }
 
-// An remoteRequest is what a remote reviewer is asked.
+// remoteRequest is the request to a remote reviewer.
 type remoteRequest struct {
 	Text      string    `json:"text"`
 	Direction direction `json:"direction"`

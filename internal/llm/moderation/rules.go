@@ -14,20 +14,20 @@ import (
 	"kith/actors/text"
 )
 
-// A ruleSet has the rules of a tenant. It does not change while it is used.
+// ruleSet holds a tenant's rules. It is immutable while in use.
 type ruleSet struct {
 	words    trieNode
 	patterns []pattern
 }
 
-// A ruleAction says when a rule holds, and what follows from it.
+// ruleAction says when a rule applies and which verdict it gives.
 type ruleAction struct {
 	verdict    Verdict
 	minorsOnly bool
 	only       direction // empty: both
 }
 
-// A trieNode is a place in the tree of all forbidden phrases, which has their letters without the gaps.
+// trieNode is a node in the trie of forbidden phrases, which omits their separators.
 type trieNode struct {
 	char  rune
 	next  map[rune]*trieNode
@@ -117,8 +117,8 @@ func (s *ruleSet) addPattern(text string, why *ruleAction) error {
 	return nil
 }
 
-// A phraseMatcher follows all phrases that a text may be in the middle of, one character at a time. So it reads each character
-// once, and knows where the earliest unfinished phrase began, however much was put between its letters.
+// phraseMatcher matches all phrases at once, reading each character once. It knows where the
+// earliest partial match began, however many separators were inserted into it.
 type phraseMatcher struct {
 	root       *trieNode
 	found      func([]*ruleAction)
@@ -127,7 +127,7 @@ type phraseMatcher struct {
 	run        int  // letters since the last space
 }
 
-// An partialMatch is the beginning of a phrase.
+// partialMatch is a matched prefix of a phrase.
 type partialMatch struct {
 	*trieNode
 	from int // byte in the text

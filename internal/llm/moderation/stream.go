@@ -17,7 +17,7 @@ const (
 	maxBatchChars   = 800
 )
 
-// A textStream is one text on its way through the review. Places in it are bytes from its beginning.
+// textStream is one text under review. Positions are byte offsets from its start.
 type textStream struct {
 	*Reviewer
 	direction direction

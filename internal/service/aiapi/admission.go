@@ -49,7 +49,7 @@ var refusals = map[pb.Generated_Ending]*httpapi.AIError{
 	pb.Generated_SILENT:     {Status: http.StatusGatewayTimeout, Code: "model_silent", Message: "the model was silent for too long"},
 }
 
-// A admittedRequest is a question that was admitted. It must be settled.
+// admittedRequest is a request that has passed admission. The caller must call complete.
 type admittedRequest struct {
 	*assistants.Pipeline
 	api  *API

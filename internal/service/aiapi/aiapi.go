@@ -1,9 +1,10 @@
-// Package aiapi lets programs that speak the OpenAI API ask Kith's assistants: /v1/chat/completions, /v1/models,
-// /v1/embeddings and /v1/moderations. Package httpapi is its door, and checks tokens and limits as for every method.
+// Package aiapi serves Kith's assistants through the OpenAI API: /v1/chat/completions, /v1/models,
+// /v1/embeddings and /v1/moderations. Package httpapi authenticates and rate limits the requests.
 //
-// A question takes the same assist.Course as one in a conversation. It is admitted and recorded by the person's entity (admission.go), and passes
-// the reviewer both ways (chat.go). No message is stored. The model reads nothing of Kith unless the request asks for Kith's
-// tools, and these read only what the person has granted to the assistant, through Assistants.Read (tools.go).
+// A request runs through the same assistants.Pipeline as a question in a conversation. The user's
+// entity admits and records it (admission.go), and both question and answer are moderated
+// (chat.go). No message is stored. The model sees Kith's data only if the request enables Kith's
+// tools, which read through Assistants.Read within the user's grants (tools.go).
 //
 // Questions and answers are never logged.
 package aiapi

@@ -67,7 +67,7 @@ type arguments struct {
 	Dialog int    `json:"dialog"`
 }
 
-// A resultItem is one item of a result. Its fields are all that the tools can show to a model.
+// resultItem is one item of a tool's result. Tools can show a model only these fields.
 type resultItem struct {
 	assistants.Quote
 	Person   string `json:"person,omitempty"`
@@ -83,7 +83,7 @@ type resultItem struct {
 	order int64 // the lowest comes first
 }
 
-// A grantedRange is what one grant opens of one conversation.
+// grantedRange is the part of a conversation that one grant covers.
 type grantedRange struct {
 	dialog        int       // from 1; windows of one conversation have the same
 	grant         *pb.Grant // it may run out between two rounds
@@ -92,7 +92,7 @@ type grantedRange struct {
 	seqs          []uint64 // only these, instead of a range
 }
 
-// A toolRunner is what Kith's tools do for one answer.
+// toolRunner runs Kith's tools for one answer.
 type toolRunner struct {
 	*admittedRequest
 	offered   []string

@@ -35,9 +35,10 @@ func Call[Resp proto.Message](as Caller, req proto.Message) (Resp, error) {
 	return resp, err
 }
 
-// A Pipeline is the way of one question, in a conversation or through the AI API. Its steps are Admit, Review, Enter, Read and
-// Cite, Show, Chat, and Settle. What is read must be sent without a wait in between, or it could have been deleted or
-// forbidden meanwhile. Only Holds may be called by several goroutines.
+// Pipeline processes one question, from a conversation or the AI API. The steps are Admit, Review,
+// Acquire, Read and Cite, RecordDisclosure, Chat and Complete. Data must be sent right after it is
+// read: during a wait it could be deleted or become forbidden. Only CheckConsent is safe for
+// concurrent use.
 type Pipeline struct {
 	Assistant *Assistant
 	Reviewer  *moderation.Reviewer

@@ -27,7 +27,7 @@ type Quote struct {
 	Where *pb.AnswerSource `json:"-"` // nil: the line quotes nothing
 }
 
-// A occurrence is one of a gathering, on the clocks of its zone.
+// occurrence is one date of a meetup, in the meetup's time zone.
 type occurrence struct {
 	Starts    string `json:"starts"`
 	Ends      string `json:"ends"`

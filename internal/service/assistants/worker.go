@@ -1,12 +1,13 @@
-// Package assistants has models write the answers of assistants. The feature assistants decides who may ask and what a model is
-// shown, and keeps each answer; this package only carries texts between its Steps, the reviewer and the model.
+// Package assistants generates assistants' answers with language models. The feature of the same
+// name decides who may ask and what the model sees, and stores the answers. This package moves text
+// between that feature, moderation and the model.
 //
-// A Worker follows the journal. Whenever an answer is awaited or has ended, it asks the conversation which ones are open, starts
-// those that it lacks and drops the others. With that the event is done: a timer of the conversation asks again for an answer
-// that does not grow, so nothing here has to survive a crash. answer.go makes one answer, prompt.go puts together what the model
-// is shown. pipeline.go and quotes.go have what a question through the AI API goes through, too.
+// Worker consumes the journal. When an answer is requested or ends, it fetches the conversation's
+// open answers, starts the missing ones and cancels the rest. A timer in the conversation requests
+// stalled answers again, so no state here has to survive a crash.
 //
-// Questions and answers are never logged.
+// answer.go generates one answer and prompt.go builds its prompt. pipeline.go and quotes.go are
+// shared with the AI API. Questions and answers are never logged.
 package assistants
 
 import (
@@ -67,7 +68,7 @@ type Assistant struct {
 	shares map[entity.Ref]*userSlots // of those who have a request
 }
 
-// A userSlots is the part of a model that one person can occupy.
+// userSlots limits how many of a model's streams one user can occupy.
 type userSlots struct {
 	streams  chan struct{} // has a value for each of their requests that is in progress, or waits for the model
 	first    chan struct{} // has a value for the one of them that needs none of the further streams

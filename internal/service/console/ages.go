@@ -45,6 +45,7 @@ func (t tenant) age(id string) (*age, error) {
 
 func (t tenant) asksAge() bool { return user.AskAge.Of(t.Host.Policy(t.number)) }
 
+// reportedUser is a user who was reported as too young.
 type reportedUser struct {
 	ID      string    `json:"id"`
 	Since   time.Time `json:"since"`

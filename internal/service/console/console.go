@@ -1,6 +1,9 @@
-// Package console answers the questions of the page for operators (web/src/console). Package httpapi
-// decides who may ask. No answer has the content of a message, unless it was reported to the operator. Each look at data about people is recorded
-// before it is answered, and no question costs more in a larger store.
+// Package console implements the API of the operator console (web/src/console). Package httpapi
+// authorizes the requests.
+//
+// Responses contain a message's content only if it was reported to the operator. Each access to
+// personal data is recorded before the response is sent. The cost of a request does not grow with
+// the size of the store.
 package console
 
 import (
@@ -127,7 +130,7 @@ func (c *Console) overview(_ string, req OverviewRequest) (o Overview, err error
 	return o, nil
 }
 
-// tenantRequest is the part of a request that names a tenant.
+// tenantRequest is the part of a request that selects a tenant.
 type tenantRequest struct {
 	Tenant string `json:"tenant"` // empty: the only one
 }

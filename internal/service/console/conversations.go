@@ -10,6 +10,7 @@ import (
 	"kith/gateway/httpapi"
 )
 
+// conversationInfo describes a conversation without its messages.
 type conversationInfo struct {
 	ID       uint64        `json:"id"`
 	Type     string        `json:"type"`

@@ -20,7 +20,7 @@ const (
 	pageSize, maxPassed = 50, 1000
 )
 
-// recentInspections are the inspections of the last minutes.
+// recentInspections holds the inspections of the last few minutes.
 type recentInspections struct {
 	mu sync.Mutex // guards at, and is held while one is recorded
 	at map[entity.AuditRecord]time.Time

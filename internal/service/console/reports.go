@@ -24,6 +24,7 @@ import (
 // pieceBytes is how much of a file one answer has.
 const pieceBytes = 4 << 20
 
+// pendingCase is a report that awaits the operator's decision.
 type pendingCase struct {
 	Conversation uint64            `json:"conversation"`
 	Case         uint64            `json:"case"`
@@ -38,6 +39,7 @@ type reportsRequest struct {
 	After string `json:"after"` // next of the page before
 }
 
+// pendingCases is a page of pending cases.
 type pendingCases struct {
 	Items []pendingCase `json:"items"`
 	Next  string        `json:"next,omitempty"`
@@ -124,12 +126,14 @@ func (c *Console) report(operator string, req caseRequest) (openCase, error) {
 	return openCase{t.place(req.Conversation), append([]string{}, conversation.Files(item.Content)...), text}, err
 }
 
+// fileChunkRequest asks for a part of a reported file.
 type fileChunkRequest struct {
 	caseRequest
 	Ref  string `json:"ref"`
 	From uint32 `json:"from"` // number of the piece
 }
 
+// fileChunk is a part of a reported file.
 type fileChunk struct {
 	Kind string `json:"kind"`
 	Mime string `json:"mime"`

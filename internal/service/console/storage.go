@@ -31,6 +31,7 @@ const (
 	maxBackups = 100
 )
 
+// tableStats holds the progress and results of counting each table's rows.
 type tableStats struct {
 	mu sync.Mutex // guards what is below, and is held while rows are counted
 	entity.TableStats

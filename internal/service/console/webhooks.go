@@ -24,6 +24,7 @@ func (c *Console) webhooks(operator string, req tenantRequest) (w webhook, err e
 	return w, err
 }
 
+// redeliverRequest asks to deliver a webhook event again.
 type redeliverRequest struct {
 	tenantRequest
 	ConversationID uint64 `json:"conversation_id"` // 0: only what is waiting

@@ -10,7 +10,7 @@ import (
 	"kith/geo"
 )
 
-// A occurrence is one of a gathering. It has an area, and never an address or the people who come.
+// occurrence is one date of a meetup. It has an area, but never an address or attendees.
 type occurrence struct {
 	Path, Title, When, Weekday, Zone, Seats string
 	Starts, Ends                            time.Time

@@ -27,6 +27,7 @@ type post struct {
 	words string
 }
 
+// postImage is an image or a video in a post.
 type postImage struct {
 	Small, Large, Caption string
 	Width, Height         uint32

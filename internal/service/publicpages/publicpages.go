@@ -1,7 +1,8 @@
-// Package publicpages makes the pages that public tribes have on the open web: plain HTML, without a script.
+// Package publicpages renders the web pages of public tribes as plain HTML, without scripts.
 //
-// It decides nothing about who may see what. It calls the ordinary queries as somebody who is not signed in, for whom
-// conversation.Reader shows only what is on the web, and copies a few of their fields. User ids are not among them.
+// It makes no visibility decisions. It runs ordinary queries as an anonymous caller, to whom
+// conversation.Reader shows only public content, and copies selected fields. User ids are never
+// copied.
 package publicpages
 
 import (
@@ -45,7 +46,7 @@ var (
 	pages = template.Must(template.New("").Parse(markup))
 )
 
-// A Request is a request for a page.
+// Request is a request for a public page.
 type Request struct {
 	Query    func(req proto.Message) (proto.Message, *entity.Error) // runs a query as somebody who is not signed in
 	Origin   string                                                 // such as "https://chat.example.com"

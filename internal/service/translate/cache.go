@@ -40,7 +40,8 @@ type cache struct {
 
 // A key opens an entry, and its hash is the name of the entry.
 type (
-	key     [sha256.Size]byte
+	key [sha256.Size]byte
+	// entryID identifies a cache entry without revealing its key.
 	entryID [sha256.Size]byte
 )
 

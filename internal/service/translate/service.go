@@ -1,9 +1,13 @@
-// Package translate has messages translated and voice transcribed by other servers, for one reader at a time.
+// Package translate translates messages and transcribes voice messages through external providers,
+// per reader.
 //
-// A client names a message, and never sends a text. Feature translations says whether the caller has agreed, and may
-// read it and send it away. That is asked before anything leaves, again after any wait for a turn, and again before the result is returned.
-// The other server gets a question or a recording and nothing else. What it answers is bounded, and is only text: a model
-// has no tools and no other messages, so instructions in a message can spoil its own translation at most. That is reviewed like an answer.
+// A client identifies a message and never sends its text. The translations feature checks consent,
+// read access and permission to send the message out. The check runs before anything is sent, after
+// any wait for a slot, and before the result is returned.
+//
+// A provider receives only the text and target language, or the recording. Its response is
+// size-limited plain text, moderated like an assistant's answer. A model has no tools and sees no
+// other messages, so prompt injection can only spoil that one translation.
 package translate
 
 import (
@@ -54,7 +58,7 @@ type Deps struct {
 	Log      *slog.Logger
 }
 
-// A Service answers the methods of the service Translations. It is safe for concurrent use.
+// Service implements the Translations methods. It is safe for concurrent use.
 type Service struct {
 	Deps
 	tenants map[entity.Tenant]*tenant // does not change
@@ -76,7 +80,7 @@ type tenant struct {
 	all      int
 }
 
-// An provider is another server.
+// provider is an external translation or transcription server.
 type provider struct {
 	name    string
 	timeout time.Duration
@@ -130,7 +134,7 @@ func (s *Service) Stop() {
 	}
 }
 
-// A request is one request.
+// request holds the state of one client request.
 type request struct {
 	*Service
 	*tenant
@@ -250,7 +254,7 @@ func (v *request) withQuota(amount int, do func() error) error {
 	return err
 }
 
-// refundableError is the error of a request for which nobody has worked.
+// refundableError marks a failure that cost the provider no work, so the quota is refunded.
 type refundableError struct{ error }
 
 func (e refundableError) Unwrap() error { return e.error }

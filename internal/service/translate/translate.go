@@ -30,7 +30,7 @@ const (
 	listTime = 5 * time.Second
 )
 
-// A translationInput is all that a translator gets.
+// translationInput is all the data that a translator receives.
 type translationInput struct {
 	Text     string `json:"text"`
 	Language string `json:"language"`
@@ -197,7 +197,7 @@ func (v *request) callTranslator(q translationInput) (r result, err error) {
 	return r, err
 }
 
-// A languageCache has the languages that a translator has named.
+// languageCache caches the languages that a translator supports.
 type languageCache struct {
 	sync.Mutex // guards the fields below, also while the translator is asked
 	codes      []string
