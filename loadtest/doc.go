@@ -12,7 +12,7 @@
 // on one event loop, with one goroutine, no locks, and frames that are encoded only
 // once. Package talk simulates the users, package oracle checks their messages, and
 // package echo measures the lower bound of the cost.
-// For more sockets than one process may have, a leader (together.go, sockets.go) directs several workers (worker.go) through package team.
+// For more sockets than one process may have, a leader (distributed.go, sockets.go) directs several workers (worker.go) through package team.
 //
 // This package has the loads of messages and connections, and what all loads share: a Plan, a Server, and a Report. Below it are
 //

@@ -10,7 +10,7 @@
 // Follow the order of this page, and then run `make feature ONLY=polls`: each failure says what is missing. Besides these, you write
 //
 //	internal/legal/words/{ru,zh}.txt    the words of new tables, which people read in the copy of their data
-//	test/clients/doors_test.go    a row in `trials` for each method with a conversation_id; only `make clients` checks it
+//	test/clients/transports_test.go    a row in `trials` for each method with a conversation_id; only `make clients` checks it
 //	web/src/text/refusals.json    the refusals that a screen shows
 //	docs/, CHANGELOG.md           what it promises, in its guide; and one line
 //	DECISIONS.md                  why, if you had to change what features share

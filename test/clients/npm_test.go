@@ -70,7 +70,7 @@ func TestNPMOverTLS(t *testing.T) {
 	for _, version := range []string{"--tls-max-v1.2", "--tls-min-v1.3"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			runNode(t, s, []string{"npm/talk.test.mjs", "npm/recovery.test.mjs"},
+			runNode(t, s, []string{"npm/messaging.test.mjs", "npm/recovery.test.mjs"},
 				"NODE_OPTIONS="+version, "NODE_TLS_REJECT_UNAUTHORIZED=0") // The tests connect to servers by address.
 		})
 	}

@@ -1,7 +1,7 @@
 // The messages of kith.v1, read from the same .proto files as the server's code.
 
 import { locate, protobuf } from '#environment';
-import { order } from './orders.mjs';
+import { order } from './control.mjs';
 
 const root = new protobuf.Root();
 root.resolvePath = (_, target) => locate(target);

@@ -3,7 +3,7 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, isAbout, isText, order, people, text, textsOf } from './world.mjs';
+import { dialects, isAbout, isText, order, people, text, textsOf } from './helpers.mjs';
 
 const flood = 400; // messages of each sender
 const inFlight = 4;

@@ -2,7 +2,7 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, order, people } from './world.mjs';
+import { dialects, order, people } from './helpers.mjs';
 
 for (const dialect of dialects.filter((d) => d.name !== 'protobuf with json')) {
   test(`a refreshed token keeps the connection (${dialect.name})`, async () => {

@@ -3,7 +3,7 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, isText, order, people, text } from './world.mjs';
+import { dialects, isText, order, people, text } from './helpers.mjs';
 
 const isSignal = (type, by, channel) => (s) => s.type === type && s.by === by.id && s.channel === channel;
 

@@ -3,7 +3,7 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, order, people } from './world.mjs';
+import { dialects, order, people } from './helpers.mjs';
 
 // pages reads all pages. between is called after the first one.
 async function pages(device, req, between = async () => {}) {

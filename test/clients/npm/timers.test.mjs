@@ -3,7 +3,7 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, isText, order, people, text, textsOf } from './world.mjs';
+import { dialects, isText, order, people, text, textsOf } from './helpers.mjs';
 
 for (const dialect of dialects) {
   test(`a message deletes itself while a device is off (${dialect.name})`, async () => {

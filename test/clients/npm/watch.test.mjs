@@ -4,7 +4,7 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, isAbout, isText, order, people, text } from './world.mjs';
+import { dialects, isAbout, isText, order, people, text } from './helpers.mjs';
 
 const crowd = ['ann', 'bob', 'cat', 'dan', 'eli', 'fay', 'gus']; // more than five
 const flood = 300; // messages

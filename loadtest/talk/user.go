@@ -162,7 +162,7 @@ type Person struct {
 	seq       uint64              // of the conversation's last event
 	recovered bool
 
-	// These are for seats.go.
+	// These are for memberships.go.
 	host   *Person         // whose connection they use; nil if they have their own
 	seats  []*Person       // all who use theirs, and they first; nil if nobody else does
 	calls  map[uint32]call // by the id of the command

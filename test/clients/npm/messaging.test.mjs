@@ -2,7 +2,7 @@
 
 import { test } from '#environment';
 import * as assert from './assert.mjs';
-import { dialects, isText, people, text } from './world.mjs';
+import { dialects, isText, people, text } from './helpers.mjs';
 
 async function refused(code, call) {
   const err = await call.then(
