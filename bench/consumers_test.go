@@ -18,19 +18,19 @@ import (
 	"kith/actors/pb"
 )
 
-// BenchmarkFollowers measures what a follower of messages costs, without what it does with them.
+// BenchmarkConsumers measures what a follower of messages costs, without what it does with them.
 // Servers without and with one take turns in the same process. The metrics are the medians of the
 // CPU time of a message, and of the differences within a turn.
-func BenchmarkFollowers(b *testing.B) {
+func BenchmarkConsumers(b *testing.B) {
 	const turns = 9
-	f := &idle{}
+	f := &noopConsumer{}
 	client := clientCost(b, dialects[0].Dialect)
-	without := newWorld(b, dialects[0].Dialect, runtime.GOMAXPROCS(0), nil)
-	with := newWorld(b, dialects[0].Dialect, runtime.GOMAXPROCS(0), map[string]host.Consumer{"webhooks": f})
+	without := newBenchServer(b, dialects[0].Dialect, runtime.GOMAXPROCS(0), nil)
+	with := newBenchServer(b, dialects[0].Dialect, runtime.GOMAXPROCS(0), map[string]host.Consumer{"webhooks": f})
 	var plain, followed, more []float64
 	b.ResetTimer()
 	for range turns {
-		cost := func(w *world) float64 {
+		cost := func(w *benchServer) float64 {
 			runtime.GC()
 			began := cpuOf(b, syscall.RUSAGE_SELF)
 			w.send(max(1, b.N/turns), 8)
@@ -51,13 +51,13 @@ func BenchmarkFollowers(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// An idle follower does nothing with an event.
-type idle struct{ handled atomic.Int64 }
+// An noopConsumer follower does nothing with an event.
+type noopConsumer struct{ handled atomic.Int64 }
 
-func (*idle) Wants(entity.Tenant) bool { return true }
+func (*noopConsumer) Wants(entity.Tenant) bool { return true }
 
-func (f *idle) Handle(_ entity.JournalEntry, done func(error)) {
-	f.handled.Add(1)
+func (c *noopConsumer) Handle(_ entity.JournalEntry, done func(error)) {
+	c.handled.Add(1)
 	go done(nil) // It ends when done returns.
 }
 
@@ -89,7 +89,7 @@ func BenchmarkPast(b *testing.B) {
 	m.start(nil)
 	alone, aloneSlow := took()
 	stop()
-	f := &idle{}
+	f := &noopConsumer{}
 	historian := entity.Feature{Name: "historian", Parts: []entity.Part{
 		entity.ConsumedBy(entity.Consumer{Name: "historian", Events: []proto.Message{&pb.MessageSent{}}, Backfill: true}),
 	}}

@@ -59,11 +59,11 @@ func newDialogUser(b testing.TB) *dialogUser {
 }
 
 // start starts the host, with followers.
-func (m *dialogUser) start(followers map[string]host.Consumer) {
+func (m *dialogUser) start(consumers map[string]host.Consumer) {
 	var err error
 	m.host, err = host.Start(host.Config{
-		Registry: m.reg, Storage: m.store, Log: slog.New(slog.DiscardHandler), Consumers: followers,
-		Tenants: map[string]*policy.Policy{tenant: benchPolicy(m.b)}, Fatal: func(err error) { panic(err) }, Resolver: recorder{},
+		Registry: m.reg, Storage: m.store, Log: slog.New(slog.DiscardHandler), Consumers: consumers,
+		Tenants: map[string]*policy.Policy{tenant: benchPolicy(m.b)}, Fatal: func(err error) { panic(err) }, Resolver: fakeBackend{},
 	})
 	if err != nil {
 		m.b.Fatal(err)
@@ -167,7 +167,7 @@ func BenchmarkDialogs(b *testing.B) {
 
 // An app with 500 conversations requests everything that it shows when it starts. That must
 // leave its user most of their request budget.
-func TestStartingAnAppUsesLittleOfTheRequestLimit(t *testing.T) {
+func TestAppStart_UsesLittleOfRateLimit(t *testing.T) {
 	m := newDialogUser(t)
 	for _, id := range m.ids[dialogsOfOne/5:] { // In the others the user has many unread messages.
 		m.call("Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: id, RequestId: "read", Seq: 1 << 40})

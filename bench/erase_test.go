@@ -60,11 +60,11 @@ func (m *dialogUser) erasure() uint32 {
 	return (<-answer).Reply.(*pb.ErasureResponse).Places
 }
 
-// A recorder answers the questions that go outside of the server.
-type recorder struct{}
+// A fakeBackend answers the questions that go outside of the server.
+type fakeBackend struct{}
 
 // Answer implements host.ExternalResolver.
-func (recorder) Answer(q *entity.PendingAsk, done func()) {
+func (fakeBackend) Answer(q *entity.PendingAsk, done func()) {
 	q.Answer(q.Method.NewReply(), nil)
 	go done() // It ends when done returns.
 }

@@ -13,7 +13,7 @@ import (
 // -benchtime 5000000x, which takes some minutes. The metrics are µs per message for each part
 // of the run, by the number of messages at its end, and the memory in use at the end.
 func BenchmarkFill(b *testing.B) {
-	w := newWorld(b, dialects[0].Dialect, runtime.GOMAXPROCS(0), nil)
+	w := newBenchServer(b, dialects[0].Dialect, runtime.GOMAXPROCS(0), nil)
 	client := clientCost(b, dialects[0].Dialect)
 	b.ResetTimer()
 	sent := 0

@@ -30,16 +30,16 @@ const (
 	maxMessage = 64 << 10
 )
 
-// A world is a server without sockets: a store on the disk, a host, a hub, and loops in
+// A benchServer is a server without sockets: a store on the disk, a host, a hub, and loops in
 // place of the sockets' event loops.
-type world struct {
+type benchServer struct {
 	b       testing.TB
 	dialect wire.Dialect
-	store   *counting
+	store   *countingStore
 	host    *host.Host
 	hub     *session.Hub
 	loops   []*loop
-	pairs   []*talk.Conversation
+	pairs   []*simclient.Conversation
 	number  entity.Tenant
 
 	left    atomic.Int64 // messages that may still be sent
@@ -48,13 +48,13 @@ type world struct {
 	failed  atomic.Pointer[error]
 }
 
-// counting counts the commits of a store.
-type counting struct {
+// countingStore counts the commits of a store.
+type countingStore struct {
 	*storage.DB
 	commits atomic.Int64
 }
 
-func (c *counting) Commit(group []entity.Write) error {
+func (c *countingStore) Commit(group []entity.Write) error {
 	c.commits.Add(1)
 	return c.DB.Commit(group)
 }
@@ -80,10 +80,10 @@ func openStore(b testing.TB) *storage.DB {
 	return db
 }
 
-// newWorld starts a server, connects all people and sends one message in each
+// newBenchServer starts a server, connects all people and sends one message in each
 // direction, so that the benchmark measures the steady state. followers may be nil.
-func newWorld(b testing.TB, d wire.Dialect, loops int, followers map[string]host.Consumer) *world {
-	w := &world{b: b, dialect: d, store: &counting{DB: openStore(b)}}
+func newBenchServer(b testing.TB, d wire.Dialect, loops int, consumers map[string]host.Consumer) *benchServer {
+	w := &benchServer{b: b, dialect: d, store: &countingStore{DB: openStore(b)}}
 	r, pol := registry(b), benchPolicy(b)
 	hub, err := session.NewHub(session.Config{Registry: r, Version: "bench"})
 	if err != nil {
@@ -94,7 +94,7 @@ func newWorld(b testing.TB, d wire.Dialect, loops int, followers map[string]host
 	w.host, err = host.Start(host.Config{
 		Registry: r, Storage: w.store, Listener: hub, Log: slog.New(slog.DiscardHandler),
 		Tenants: map[string]*policy.Policy{tenant: pol}, Fatal: func(err error) { panic(err) },
-		Consumers: followers,
+		Consumers: consumers,
 	})
 	if err != nil {
 		b.Fatal(err)
@@ -115,43 +115,43 @@ func benchPolicy(b testing.TB) *policy.Policy {
 }
 
 // connect opens the sessions and waits until every pair has exchanged messages.
-func (w *world) connect(loops int) {
+func (s *benchServer) connect(loops int) {
 	for range loops {
-		w.loops = append(w.loops, &loop{world: w, wake: make(chan struct{}, 1), stop: make(chan struct{})})
+		s.loops = append(s.loops, &loop{server: s, wake: make(chan struct{}, 1), stop: make(chan struct{})})
 	}
-	rules := newRules(w.dialect)
-	rules.May = func() bool { return w.left.Add(-1) >= 0 }
+	rules := newRules(s.dialect)
+	rules.May = func() bool { return s.left.Add(-1) >= 0 }
 	rules.Through = func() {
-		if w.pending.Add(-1) == 0 {
-			close(w.done)
+		if s.pending.Add(-1) == 0 {
+			close(s.done)
 		}
 	}
 	for i := range pairs {
 		p := newPair(rules, i)
-		w.pairs = append(w.pairs, p)
-		l := w.loops[i%loops] // Both on the same loop, so that an answer is written where its message was received.
+		s.pairs = append(s.pairs, p)
+		l := s.loops[i%loops] // Both on the same loop, so that an answer is written where its message was received.
 		l.pairs = append(l.pairs, p)
-		for _, person := range p.People {
+		for _, person := range p.Users {
 			c := &conn{loop: l, person: person}
-			c.session = w.hub.Open(c, w.dialect.Protocol)
+			c.session = s.hub.Open(c, s.dialect.Protocol)
 			person.Link = client{c}
 			l.conns = append(l.conns, c)
 		}
 	}
-	for _, l := range w.loops {
+	for _, l := range s.loops {
 		l.running.Go(l.run)
 	}
-	w.greet()
-	w.send(2*pairs, 1)
+	s.greet()
+	s.send(2*pairs, 1)
 }
 
 // greet runs the scripts that precede the messages.
-func (w *world) greet() {
-	for _, l := range w.loops {
+func (s *benchServer) greet() {
+	for _, l := range s.loops {
 		l.do(func() {
 			for _, c := range l.conns {
 				if err := c.person.Greeted(); err != nil {
-					w.fail(err)
+					s.fail(err)
 				}
 				c.mark()
 			}
@@ -160,7 +160,7 @@ func (w *world) greet() {
 	}
 	for deadline := time.Now().Add(time.Minute); ; {
 		missing := 0
-		for _, l := range w.loops {
+		for _, l := range s.loops {
 			l.do(func() {
 				for _, c := range l.conns {
 					if !c.person.Ready() {
@@ -172,78 +172,78 @@ func (w *world) greet() {
 		if missing == 0 {
 			return
 		}
-		if err := w.failed.Load(); err != nil {
-			w.b.Fatal(*err)
+		if err := s.failed.Load(); err != nil {
+			s.b.Fatal(*err)
 		}
 		if time.Now().After(deadline) {
-			w.b.Fatalf("%d users have not received a reply", missing)
+			s.b.Fatalf("%d users have not received a reply", missing)
 		}
 	}
 }
 
 // send sends n messages, with the given number in flight per person, and returns when
 // all are complete.
-func (w *world) send(n, inFlight int) {
-	w.left.Store(int64(n))
-	w.pending.Store(int64(n))
-	w.done = make(chan struct{})
-	for _, l := range w.loops {
+func (s *benchServer) send(n, inFlight int) {
+	s.left.Store(int64(n))
+	s.pending.Store(int64(n))
+	s.done = make(chan struct{})
+	for _, l := range s.loops {
 		l.do(func() {
 			for _, c := range l.conns {
-				c.person.Give(inFlight)
+				c.person.AddSlots(inFlight)
 				c.mark()
 			}
 			l.use()
 		})
 	}
 	select {
-	case <-w.done:
+	case <-s.done:
 	case <-time.After(5 * time.Minute):
-		w.b.Fatalf("%d messages are missing", w.pending.Load())
+		s.b.Fatalf("%d messages are missing", s.pending.Load())
 	}
-	for _, l := range w.loops {
+	for _, l := range s.loops {
 		l.do(func() {
 			for _, c := range l.conns {
-				c.person.Rest()
+				c.person.ClearSlots()
 			}
 		})
 	}
-	if err := w.failed.Load(); err != nil {
-		w.b.Fatal(*err)
+	if err := s.failed.Load(); err != nil {
+		s.b.Fatal(*err)
 	}
 }
 
-func (w *world) fail(err error) { w.failed.CompareAndSwap(nil, &err) }
+func (s *benchServer) fail(err error) { s.failed.CompareAndSwap(nil, &err) }
 
 // verify checks that no messages were lost.
-func (w *world) verify() {
-	for _, l := range w.loops {
+func (s *benchServer) verify() {
+	for _, l := range s.loops {
 		l.do(func() {
 			for _, p := range l.pairs {
 				if err := through(p); err != nil {
-					w.fail(err)
+					s.fail(err)
 				}
 			}
 		})
 	}
-	if err := w.failed.Load(); err != nil {
-		w.b.Fatal(*err)
+	if err := s.failed.Load(); err != nil {
+		s.b.Fatal(*err)
 	}
 }
 
-func (w *world) close() {
-	for _, l := range w.loops {
+func (s *benchServer) close() {
+	for _, l := range s.loops {
 		close(l.stop)
 		l.running.Wait()
 	}
-	if err := w.host.Stop(context.Background()); err != nil {
-		w.b.Error(err)
+	if err := s.host.Stop(context.Background()); err != nil {
+		s.b.Error(err)
 	}
 }
 
 // Flush implements session.Flusher. It wakes each loop once.
-func (w *world) Flush() {
-	for _, l := range w.loops {
+func (s *benchServer) Flush() {
+	for _, l := range s.loops {
 		if l.hasDirty.Load() {
 			l.signal()
 		}
@@ -262,7 +262,7 @@ func (v verifier) Verify(token string) (entity.Caller, auth.Lease, *entity.Error
 // A loop takes the place of a socket event loop: only it uses its connections. It also
 // runs their clients.
 type loop struct {
-	world   *world
+	server  *benchServer
 	wake    chan struct{}
 	stop    chan struct{}
 	running sync.WaitGroup
@@ -274,7 +274,7 @@ type loop struct {
 
 	// Only the loop uses the fields below.
 	conns []*conn
-	pairs []*talk.Conversation
+	pairs []*simclient.Conversation
 	ready []*conn // connections whose clients have output
 	spare []*conn
 }
@@ -325,11 +325,11 @@ func (l *loop) use() {
 		c := l.ready[len(l.ready)-1]
 		l.ready = l.ready[:len(l.ready)-1]
 		c.isReady = false
-		if out := c.person.Take(); len(out) > 0 {
+		if out := c.person.TakeOutput(); len(out) > 0 {
 			c.receive(append([]byte{}, out...)) // The answers may give the person more to write.
 		}
 		if err := c.person.Conversation().Send(); err != nil {
-			l.world.fail(err)
+			l.server.fail(err)
 		}
 	}
 }
@@ -338,7 +338,7 @@ func (l *loop) use() {
 type conn struct {
 	loop    *loop
 	session *session.Session
-	person  *talk.Person
+	person  *simclient.User
 	frames  wire.Decoder
 	isReady bool
 }
@@ -370,7 +370,7 @@ func (c *conn) Write(b []byte) (unsent int) {
 		err = fmt.Errorf("%d bytes are not a complete frame", len(b)-n)
 	}
 	if err != nil {
-		c.loop.world.fail(err)
+		c.loop.server.fail(err)
 	}
 	c.mark()
 	return 0
@@ -389,7 +389,7 @@ func (c *conn) receive(b []byte) {
 	for len(b) > 0 {
 		m, n, err := c.frames.Next(b, maxMessage, maxMessage)
 		if err != nil || n == 0 {
-			c.loop.world.fail(fmt.Errorf("a client's frame was refused: %w", err))
+			c.loop.server.fail(fmt.Errorf("a client's frame was refused: %w", err))
 			return
 		}
 		c.session.Receive(m.Data)

@@ -33,7 +33,7 @@ func BenchmarkMessage8InFlight(b *testing.B) { benchmarkMessage(b, 8) }
 func benchmarkMessage(b *testing.B, inFlight int) {
 	for _, d := range dialects {
 		b.Run(d.name, func(b *testing.B) {
-			w := newWorld(b, d.Dialect, runtime.GOMAXPROCS(0), nil)
+			w := newBenchServer(b, d.Dialect, runtime.GOMAXPROCS(0), nil)
 			client := clientCost(b, d.Dialect)
 			commits := w.store.commits.Load()
 			b.ReportAllocs()
@@ -59,13 +59,13 @@ func clientCost(b *testing.B, d wire.Dialect) float64 {
 	const messages = 20_000
 	rules := newRules(d)
 	p, author := newPair(rules, 0), newPair(rules, 0)
-	p.Is(1 << 51)
-	author.Is(1 << 51)
+	p.SetID(1 << 51)
+	author.SetID(1 << 51)
 	frames := make([][]byte, messages)
 	replies := make([]int, messages)
 	for i := range frames {
 		req := &pb.SendRequest{}
-		if err := decode(d, next(b, author.People[0]), req); err != nil {
+		if err := decode(d, next(b, author.Users[0]), req); err != nil {
 			b.Fatal(err)
 		}
 		frames[i], replies[i] = serverFrames(b, d, uint64(i), req.Content)
@@ -74,7 +74,7 @@ func clientCost(b *testing.B, d wire.Dialect) float64 {
 	defer runtime.UnlockOSThread()
 	began := cpuOf(b, rusageThread)
 	var in []byte
-	me, other := p.People[0], p.People[1]
+	me, other := p.Users[0], p.Users[1]
 	for i, f := range frames {
 		in = append(in[:0], next(b, me)...)
 		if _, err := me.Read(f); err != nil {
@@ -92,7 +92,7 @@ func clientCost(b *testing.B, d wire.Dialect) float64 {
 }
 
 // next returns the frame of a person's next message.
-func next(b *testing.B, p *talk.Person) []byte {
+func next(b *testing.B, p *simclient.User) []byte {
 	frame, err := p.Next(0)
 	if err != nil {
 		b.Fatal(err)
@@ -103,7 +103,7 @@ func next(b *testing.B, p *talk.Person) []byte {
 // serverFrames returns a reply and a publication as the server writes them, and the
 // size of the reply.
 func serverFrames(b *testing.B, d wire.Dialect, n uint64, content *pb.Content) (both []byte, reply int) {
-	out, err := d.AppendResult(wire.OpenFrame(nil), uint32(talk.FirstID+n), &pb.SendResponse{Seq: n + 2, At: 1765432100123})
+	out, err := d.AppendResult(wire.OpenFrame(nil), uint32(simclient.FirstID+n), &pb.SendResponse{Seq: n + 2, At: 1765432100123})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -13,41 +13,41 @@ import (
 const textBytes = 128
 
 // newRules returns the rules for pairs that use a dialect.
-func newRules(d wire.Dialect) *talk.Rules {
-	return &talk.Rules{
-		Codec: talk.Centrifuge{Dialect: d}, Run: "0198c5a2", TextBytes: textBytes, InFlight: 8, Senders: 2, Seal: oracle.NewSeal(),
+func newRules(d wire.Dialect) *simclient.Config {
+	return &simclient.Config{
+		Codec: simclient.Centrifuge{Dialect: d}, Run: "0198c5a2", TextBytes: textBytes, InFlight: 8, Senders: 2, Signer: oracle.NewSigner(),
 		Now: func() int64 { return 0 }, May: func() bool { return true }, Through: func() {},
 	}
 }
 
 // newPair returns the nth pair of people. A user's id is also their token: see
 // verifier.
-func newPair(r *talk.Rules, n int) *talk.Conversation {
-	p := talk.NewConversation(r, n, []string{fmt.Sprintf("user-%04d", 2*n), fmt.Sprintf("user-%04d", 2*n+1)})
-	connect := talk.Step{Frame: func(p *talk.Person, id uint32) ([]byte, error) { return p.Codec().Connect(id, p.Name, nil) }}
-	open := talk.Step{
-		Frame: func(p *talk.Person, id uint32) ([]byte, error) {
-			other := p.Conversation().People[1-p.Member()]
+func newPair(r *simclient.Config, n int) *simclient.Conversation {
+	p := simclient.NewConversation(r, n, []string{fmt.Sprintf("user-%04d", 2*n), fmt.Sprintf("user-%04d", 2*n+1)})
+	connect := simclient.Step{Frame: func(p *simclient.User, id uint32) ([]byte, error) { return p.Codec().Connect(id, p.Name, nil) }}
+	open := simclient.Step{
+		Frame: func(p *simclient.User, id uint32) ([]byte, error) {
+			other := p.Conversation().Users[1-p.Member()]
 			return p.Codec().Call(id, "Directs.Open", &pb.OpenDirectRequest{UserId: other.Name, RequestId: "open"})
 		},
-		Reply: func(p *talk.Person, data []byte) error {
+		Reply: func(p *simclient.User, data []byte) error {
 			resp := &pb.OpenDirectResponse{}
 			err := p.Codec().Decode(data, resp)
-			p.Conversation().Is(resp.ConversationId)
+			p.Conversation().SetID(resp.ConversationId)
 			return err
 		},
 	}
-	for _, person := range p.People {
-		person.Script = []talk.Step{connect, open}
+	for _, person := range p.Users {
+		person.Script = []simclient.Step{connect, open}
 	}
 	return p
 }
 
 // through returns an error unless every message of a pair was acknowledged and
 // delivered once and in order.
-func through(p *talk.Conversation) error {
-	if owed := p.Account.Owed(); owed != 0 {
-		return fmt.Errorf("%s and %s: %d acknowledgements and deliveries are missing", p.People[0].Name, p.People[1].Name, owed)
+func through(p *simclient.Conversation) error {
+	if owed := p.Checker.Outstanding(); owed != 0 {
+		return fmt.Errorf("%s and %s: %d acknowledgements and deliveries are missing", p.Users[0].Name, p.Users[1].Name, owed)
 	}
-	return p.Account.Counts().Err()
+	return p.Checker.Counts().Err()
 }

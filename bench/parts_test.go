@@ -30,14 +30,14 @@ func timed(b *testing.B, f func() error) {
 
 // sent returns a person's next message as the server receives it, and the request in
 // it.
-func sent(b *testing.B, d wire.Dialect) (*talk.Person, *pb.SendRequest) {
+func sent(b *testing.B, d wire.Dialect) (*simclient.User, *pb.SendRequest) {
 	p := newPair(newRules(d), 0)
-	p.Is(1 << 51)
+	p.SetID(1 << 51)
 	req := &pb.SendRequest{}
-	if err := decode(d, append([]byte{}, next(b, p.People[0])...), req); err != nil {
+	if err := decode(d, append([]byte{}, next(b, p.Users[0])...), req); err != nil {
 		b.Fatal(err)
 	}
-	return p.People[0], req
+	return p.Users[0], req
 }
 
 func decode(d wire.Dialect, b []byte, req *pb.SendRequest) error {

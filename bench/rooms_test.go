@@ -12,17 +12,17 @@ import (
 	"kith/actors/policy"
 )
 
-// everywhere stands for the gateway: everybody is in every room.
-type everywhere struct{}
+// fakePresence stands for the gateway: everybody is in every room.
+type fakePresence struct{}
 
-func (everywhere) InRoom(entity.Ref, uint64) bool                             { return true }
-func (everywhere) Occupants(entity.Ref, uint64, int) ([]entity.Occupant, int) { return nil, 0 }
+func (fakePresence) InRoom(entity.Ref, uint64) bool                             { return true }
+func (fakePresence) Occupants(entity.Ref, uint64, int) ([]entity.Occupant, int) { return nil, 0 }
 
 // BenchmarkRoom measures what is said in a room beside a message to a group, through the real host and store, one at a
 // time. Nobody listens: BenchmarkPublished in package session measures that.
 func BenchmarkRoom(b *testing.B) {
 	w := newLoginServer(b, 0)
-	w.host.Rooms = everywhere{}
+	w.host.Rooms = fakePresence{}
 	number, _ := w.host.Tenant(tenant)
 	for _, key := range []string{"room_messages_per_second", "speaker_messages_per_minute"} {
 		policy.KeyOf(key).Set(w.host.Policy(number), 1_000_000_000) // More than a configuration may say.
@@ -34,12 +34,12 @@ func BenchmarkRoom(b *testing.B) {
 	measure := func(method string, req func(i int) proto.Message) {
 		b.Run(method, func(b *testing.B) {
 			b.ReportAllocs()
-			began, stamp := cpuOf(b, syscall.RUSAGE_SELF), w.host.Published()
+			began, revision := cpuOf(b, syscall.RUSAGE_SELF), w.host.Published()
 			for i := 0; b.Loop(); i++ {
 				w.call(me, method, req(i))
 			}
 			b.ReportMetric(micros(cpuOf(b, syscall.RUSAGE_SELF)-began, b.N), "cpu-us/op")
-			b.ReportMetric(float64(w.host.Published()-stamp)/float64(b.N), "fsyncs/op")
+			b.ReportMetric(float64(w.host.Published()-revision)/float64(b.N), "fsyncs/op")
 		})
 	}
 	measure("Messages.Send", func(i int) proto.Message {

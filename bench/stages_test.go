@@ -60,7 +60,7 @@ var stageNames = [stages]string{"receive", "step", "take", "commit", "release", 
 type stagedServer struct {
 	core  *host.Core
 	conns []*stagedConn
-	pairs []*talk.Conversation
+	pairs []*simclient.Conversation
 	jobs  []job
 	dirty []*stagedConn
 
@@ -81,7 +81,7 @@ type job struct {
 type stagedConn struct {
 	server  *stagedServer
 	session *session.Session
-	person  *talk.Person
+	person  *simclient.User
 	frames  wire.Decoder
 	in, out []byte
 }
@@ -131,7 +131,7 @@ func newStagedServer(b *testing.B, d wire.Dialect) *stagedServer {
 	for i := range pairs {
 		p := newPair(rules, i)
 		y.pairs = append(y.pairs, p)
-		for _, person := range p.People {
+		for _, person := range p.Users {
 			l := &stagedConn{server: y, person: person}
 			l.session = hub.Open(l, d.Protocol)
 			y.conns = append(y.conns, l)
@@ -141,9 +141,9 @@ func newStagedServer(b *testing.B, d wire.Dialect) *stagedServer {
 		}
 	}
 	for range y.conns[0].person.Script {
-		y.round(b, func(in []byte, p *talk.Person) []byte { return append(in, p.Take()...) })
+		y.round(b, func(in []byte, p *simclient.User) []byte { return append(in, p.TakeOutput()...) })
 	}
-	y.round(b, func(in []byte, p *talk.Person) []byte { return append(in, next(b, p)...) })
+	y.round(b, func(in []byte, p *simclient.User) []byte { return append(in, next(b, p)...) })
 	return y
 }
 
@@ -151,7 +151,7 @@ func newStagedServer(b *testing.B, d wire.Dialect) *stagedServer {
 func (y *stagedServer) measure(b *testing.B, inFlight int) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	frames := func(in []byte, p *talk.Person) []byte {
+	frames := func(in []byte, p *simclient.User) []byte {
 		for range inFlight {
 			in = append(in, next(b, p)...)
 		}
@@ -179,7 +179,7 @@ func (y *stagedServer) measure(b *testing.B, inFlight int) {
 
 // round makes all people send, and continues until there is nothing left to do. It
 // returns the CPU time of the clients' part.
-func (y *stagedServer) round(b *testing.B, frames func(in []byte, p *talk.Person) []byte) (outside time.Duration) {
+func (y *stagedServer) round(b *testing.B, frames func(in []byte, p *simclient.User) []byte) (outside time.Duration) {
 	began := cpuOf(b, rusageThread)
 	for _, l := range y.conns {
 		l.in = frames(l.in[:0], l.person)

@@ -37,7 +37,7 @@ func says(t *testing.T, s Server, path string, words ...string) {
 	}
 }
 
-func TestEveryMethodAndEventHasAComment(t *testing.T) {
+func TestReference_EveryMethodAndEventHasComment(t *testing.T) {
 	s := newSite(example())
 	for _, m := range s.methods {
 		if s.comment(m.rpc) == "" || s.comment(m.rpc.Parent()) == "" {
@@ -52,7 +52,7 @@ func TestEveryMethodAndEventHasAComment(t *testing.T) {
 }
 
 // Clients repeat such a call, and hold back those after it.
-func TestNoQuotaIsRefusedAsIfItWouldPass(t *testing.T) {
+func TestReference_QuotaErrorsAreNotTransient(t *testing.T) {
 	for _, m := range newSite(example()).methods {
 		for _, refusal := range m.Refusals {
 			if !m.Gateway && strings.HasPrefix(refusal, "exhausted") {
@@ -64,7 +64,7 @@ func TestNoQuotaIsRefusedAsIfItWouldPass(t *testing.T) {
 
 // The scripts have the real outcomes of calls. If this still fails after `make generate`, then
 // internal/tools/generate/effects.go cannot follow the way in which a handler is written.
-func TestTheReferenceHasAllThatTheScriptsShow(t *testing.T) {
+func TestReference_CoversScriptEffects(t *testing.T) {
 	methods, checked := map[string]*method{}, map[string]int{}
 	for _, m := range newSite(example()).methods {
 		methods[m.Name] = m
@@ -121,13 +121,13 @@ func lists(m *method, file, line string) (kind string, listed bool) {
 	return "event", slices.Contains(m.Events, words[2])
 }
 
-func TestAMethodHasOnlyItsOwnEffects(t *testing.T) {
+func TestReference_ListsOnlyOwnEffects(t *testing.T) {
 	s := example("baba")
 	says(t, s, "/docs/Messages.Edit.md", "`MessageEdited`", "`edit_window`", "only the author of a message can edit it", "!`PollVoted`", "!revoke_window")
 	says(t, s, "/docs/SignIn.Refresh.md", "there is no valid refresh token", "!AccountErased", "!passkey")
 }
 
-func TestAMethodListsNothingOfSharedCodeThatItNeverMeets(t *testing.T) {
+func TestReference_OmitsUnreachedSharedCode(t *testing.T) {
 	s := example("baba")
 	says(t, s, "/docs/Tribes.Create.md", "looks like this one", "`max_tribes_owned`", "`TribeFounded`", "!waveform", "!live location", "!max_caption_utf16", "!LiveEnded")
 	says(t, s, "/docs/Posts.List.md", "!are closed", "!cannot …")
@@ -136,7 +136,7 @@ func TestAMethodListsNothingOfSharedCodeThatItNeverMeets(t *testing.T) {
 	says(t, s, "/docs/Messages.Send.md", "`max_text_utf16`", "`AnswerAwaited`")
 }
 
-func TestAFeatureOfOnesOwnIsInTheReferenceOfItsServerOnly(t *testing.T) {
+func TestReference_ShowsCustomFeatureOnlyOnItsServer(t *testing.T) {
 	s := example("dev")
 	says(t, s, "/docs/Todos.Add.md", "Puts something", "`TodoAdded`", "at most 50 open todos", "between 1 and 200 bytes")
 	says(t, s, "/docs/Messages.Send.md", "the data of a todo", "a text must not be empty")
@@ -146,14 +146,14 @@ func TestAFeatureOfOnesOwnIsInTheReferenceOfItsServerOnly(t *testing.T) {
 	says(t, s, openAPIPath, "!Todo")
 }
 
-func TestStrangersSeeOnlyLimitsThatClientsNeedAndAllTenantsHave(t *testing.T) {
+func TestLimits_ShowOnlyPublicCommonValues(t *testing.T) {
 	says(t, example("baba"), "/docs/limits.md", "`revoke_window_direct` | **2 min**",
 		"!codes_per_day", "!least_age", "!max_contact_lookups", "!silent_refusals", "!`checked`")
 	says(t, example("baba", "kaliu"), "/docs/limits.md", "`revoke_window_direct` | **depends on the app**", "`edit_window` | **2 d**")
 	says(t, example("kaliu", "easemob"), "/docs/Messages.Send.md", "!4096", "!5120")
 }
 
-func TestEveryExampleIsARequest(t *testing.T) {
+func TestExamples_AreValidRequests(t *testing.T) {
 	for _, m := range newSite(example()).methods {
 		if _, err := wire.JSONPayload.UnmarshalRequest([]byte(m.Example()), m.New()); err != nil {
 			t.Errorf("%s %s: %v", m.Name, m.Example(), err)
@@ -161,7 +161,7 @@ func TestEveryExampleIsARequest(t *testing.T) {
 	}
 }
 
-func TestEveryLinkLeadsSomewhere(t *testing.T) {
+func TestLinks_ResolveInSite(t *testing.T) {
 	files, pages := Files(example("dev")), map[string]string{}
 	var follow func(from, link string)
 	follow = func(from, link string) {

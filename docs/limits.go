@@ -10,10 +10,10 @@ import (
 	"kith/actors/policy"
 )
 
-// public reports whether everybody may know the value of a key: sizes and times that a client has to
+// isPublic reports whether everybody may know the value of a key: sizes and times that a client has to
 // respect. All others are left out, so that the pages do not tell how fast to guess codes and phone
 // numbers, which age to claim, or what the server does silently.
-func public(k *policy.Key) bool {
+func isPublic(k *policy.Key) bool {
 	if k == nil || k.ServerSet || path.Base(k.Owner) == "signin" || strings.HasSuffix(k.Name, "_lookups") {
 		return false
 	}
@@ -28,7 +28,7 @@ func public(k *policy.Key) bool {
 // value returns the value of a key, or nil if it is not public or differs between tenants.
 func (s *site) value(k *policy.Key) (value any) {
 	for _, p := range s.Policies {
-		if !public(k) || value != nil && value != k.Value(p) {
+		if !isPublic(k) || value != nil && value != k.Value(p) {
 			return nil
 		}
 		value = k.Value(p)
@@ -47,10 +47,10 @@ func (s *site) limitsPage() string {
 
 // limitsTable returns a table of the public keys among some, or "".
 func (s *site) limitsTable(keys []string) string {
-	var b text
+	var b markdown
 	for _, name := range keys {
-		if k := policy.KeyOf(name); public(k) {
-			b.line("| `%s` | **%s** | %s |", name, spell(s.value(k), k.Unit), cell(withoutSubject(firstSentence(k.About))))
+		if k := policy.KeyOf(name); isPublic(k) {
+			b.line("| `%s` | **%s** | %s |", name, formatValue(s.value(k), k.Unit), cell(withoutSubject(firstSentence(k.About))))
 		}
 	}
 	if b.Len() == 0 {
@@ -59,7 +59,7 @@ func (s *site) limitsTable(keys []string) string {
 	return "| Limit | Here | Meaning |\n| --- | --- | --- |\n" + b.String()
 }
 
-func spell(value any, unit string) string {
+func formatValue(value any, unit string) string {
 	const day = 24 * time.Hour
 	d, isSpan := value.(time.Duration)
 	switch {

@@ -84,7 +84,7 @@ func (s *site) schema(d protoreflect.Descriptor, required []string) object {
 	fields := object{}
 	for f := range each(d.(protoreflect.MessageDescriptor).Fields()) {
 		schema := scalarSchema(f.Kind())
-		if d := named(f); d != nil {
+		if d := fieldTypeDescriptor(f); d != nil {
 			schema = ref(typeName(d))
 		}
 		if f.IsList() {

@@ -14,10 +14,10 @@ import (
 const summary = "Kith is a server for messengers. Apps call its methods over WebSocket, with the unmodified Centrifuge SDKs, " +
 	"or as `POST /v1/<Service>.<Method>` with JSON and a bearer token. Events arrive over the WebSocket, once and in order."
 
-// A text is Markdown that is being written.
-type text struct{ strings.Builder }
+// A markdown is Markdown that is being written.
+type markdown struct{ strings.Builder }
 
-func (t *text) line(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
+func (m *markdown) line(format string, args ...any) { fmt.Fprintf(m, format+"\n", args...) }
 
 // prose makes a comment Markdown, in which "<id>" would be HTML.
 func prose(comment string) string {
@@ -31,7 +31,7 @@ func prose(comment string) string {
 func cell(comment string) string { return strings.ReplaceAll(prose(oneLine(comment)), "|", `\|`) }
 
 func (s *site) indexPage() string {
-	var b text
+	var b markdown
 	b.line("# Build on Kith\n\n%s", summary)
 	for _, c := range s.chapters() {
 		b.line("\n## %s\n", c.Title)
@@ -51,7 +51,7 @@ func (s *site) indexPage() string {
 
 // llms returns the index in the format of llmstxt.org.
 func (s *site) llms() []byte {
-	var b text
+	var b markdown
 	b.line("# Kith\n\n> %s", summary)
 	for _, c := range s.chapters() {
 		b.line("\n## %s\n", c.Title)
@@ -67,7 +67,7 @@ func (s *site) llms() []byte {
 }
 
 func (s *site) methodPage(m *method) string {
-	var b text
+	var b markdown
 	b.line("# %s\n\n%s\n\n%s", m.Name, prose(s.comment(m.rpc)), m.access())
 	service := string(m.rpc.Parent().Name())
 	b.line("[More about %s](index.md#%s).\n\n## Request\n", service, strings.ToLower(service))
@@ -129,12 +129,12 @@ func (m *method) access() string {
 		says += " Over HTTP it also works for people who do not meet a requirement yet."
 	}
 	if m.Pace > 0 {
-		says += " A repeat within " + spell(m.Pace, "") + " has no effect."
+		says += " A repeat within " + formatValue(m.Pace, "") + " has no effect."
 	}
 	return says
 }
 
-func (s *site) message(b *text, d protoreflect.MessageDescriptor, required []string) {
+func (s *site) message(b *markdown, d protoreflect.MessageDescriptor, required []string) {
 	b.line("%s\n", prose(s.comment(d)))
 	if d.Fields().Len() == 0 {
 		b.line("It has no fields: `{}`.")
@@ -162,7 +162,7 @@ func (s *site) fieldComment(f protoreflect.FieldDescriptor) string {
 
 func fieldType(f protoreflect.FieldDescriptor) string {
 	name, format := scalar(f.Kind())
-	switch d := named(f); {
+	switch d := fieldTypeDescriptor(f); {
 	case d != nil && d.FullName() == envelope:
 		name = "[Event](events.md)"
 	case d != nil:
@@ -176,8 +176,8 @@ func fieldType(f protoreflect.FieldDescriptor) string {
 	return name
 }
 
-// named returns the message or the enum that is a field's type, or nil.
-func named(f protoreflect.FieldDescriptor) protoreflect.Descriptor {
+// fieldTypeDescriptor returns the message or the enum that is a field's type, or nil.
+func fieldTypeDescriptor(f protoreflect.FieldDescriptor) protoreflect.Descriptor {
 	if f.Enum() != nil {
 		return f.Enum()
 	}
@@ -185,7 +185,7 @@ func named(f protoreflect.FieldDescriptor) protoreflect.Descriptor {
 }
 
 func (s *site) eventsPage() string {
-	var b text
+	var b markdown
 	b.line("# Events and signals\n\nEach is `{type, seq, at, by, body}`: its name, its position in the log, the time in Unix milliseconds, " +
 		"the user id of its author if it shows one, and the fields below. [Recovery and sync](sync.md) says how they arrive.")
 	for _, group := range []struct {
@@ -221,7 +221,7 @@ func (s *site) causes(event string) (methods []string) {
 func codes(names []string) string { return "`" + strings.Join(names, "`, `") + "`" }
 
 func (s *site) typesPage() string {
-	var b text
+	var b markdown
 	b.line("# Types\n\nThe parts of requests, replies and events, as [JSON](calls.md#json). An enum that is left out has its first value.")
 	for _, name := range names(s.types) {
 		b.line("\n## %s\n", name)

@@ -32,7 +32,7 @@ var (
 	punctuation  = regexp.MustCompile(`[^a-z0-9 -]`)
 )
 
-func TestEveryLinkInTheRepositoryLeadsSomewhere(t *testing.T) {
+func TestLinks_ResolveInRepository(t *testing.T) {
 	made := []string{"docs/events.md", "docs/types.md", "docs/limits.md", "docs/index.md"} // by a server
 	for _, from := range written(".md") {
 		for _, link := range markdownLink.FindAllStringSubmatch(string(must(fs.ReadFile(repository, from))), -1) {
@@ -59,7 +59,7 @@ func placesIn(file string) (places []string) {
 	return places
 }
 
-func TestEveryGuideIsShown(t *testing.T) {
+func TestGuides_AreAllServed(t *testing.T) {
 	files := Files(example("dev"))
 	for _, name := range must(fs.Glob(embedded, "*.md")) {
 		if _, body := files(home + "/" + name); body == nil {
@@ -69,7 +69,7 @@ func TestEveryGuideIsShown(t *testing.T) {
 }
 
 // Deeper folders are explained by the package above them.
-func TestTheMapHasEveryPackageAndNothingElse(t *testing.T) {
+func TestArchitecture_MapListsEveryPackage(t *testing.T) {
 	_, text, _ := strings.Cut(string(must(fs.ReadFile(repository, "ARCHITECTURE.md"))), "\n## Map\n")
 	var mapped []string
 	for _, line := range regexp.MustCompile(`(?m)^    (\S+)`).FindAllStringSubmatch(text, -1) {

@@ -44,7 +44,7 @@ func (m *method) Example() string {
 func (m *method) sample(f protoreflect.FieldDescriptor) string {
 	name := string(f.Name())
 	kind, _ := scalar(f.Kind())
-	if d := named(f); d != nil {
+	if d := fieldTypeDescriptor(f); d != nil {
 		kind = typeName(d)
 	}
 	switch value, one := samples[name+" "+kind], f.ContainingOneof(); {

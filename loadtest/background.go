@@ -19,12 +19,12 @@ const (
 	steadyBurst = 3
 	// moveEvery is after how many bursts somebody goes to another node for no reason. So no node stays without users.
 	moveEvery = 25
-	// hastyPatience is the least patience of these users. Some leave a node that still has their messages.
-	hastyPatience = 500 * time.Millisecond
+	// hastyTimeout is the least patience of these users. Some leave a node that still has their messages.
+	hastyTimeout = 500 * time.Millisecond
 )
 
-// A Steady is a light load on a cluster, which goes on while its caller breaks things. Every Plan.Pace somebody writes.
-type Steady struct {
+// A Background is a light load on a cluster, which goes on while its caller breaks things. Every Plan.Pace somebody writes.
+type Background struct {
 	*load
 	ctx    context.Context
 	cancel context.CancelCauseFunc
@@ -37,106 +37,106 @@ type Steady struct {
 	silence int64 // the longest time without one since the last Mark
 }
 
-// BeginSteady connects the users, and lets them write. The context that it returns ends when the load fails. End must be called.
-func BeginSteady(ctx context.Context, s *Server, p Plan) (*Steady, context.Context, error) {
-	p.Users, p.patience, p.readAll = 2*steadyPairs, hastyPatience, true
+// StartBackground connects the users, and lets them write. The context that it returns ends when the load fails. End must be called.
+func StartBackground(ctx context.Context, s *Server, p Plan) (*Background, context.Context, error) {
+	p.Users, p.timeout, p.readAll = 2*steadyPairs, hastyTimeout, true
 	l, err := newDirect(s, p)
 	if err != nil {
 		return nil, nil, err
 	}
-	y := &Steady{load: l}
+	y := &Background{load: l}
 	l.rules.May = func() bool { y.allowed--; return y.allowed >= 0 }
 	l.rules.Acked = func(sent int64) {
-		now := l.fleet.now()
+		now := l.pool.now()
 		y.acked, y.silence, y.newest = now, max(y.silence, now-y.acked), max(y.newest, sent)
 	}
 	if err := l.connectAll(ctx); err != nil {
-		return nil, nil, errors.Join(err, l.fleet.close())
+		return nil, nil, errors.Join(err, l.pool.close())
 	}
 	y.ctx, y.cancel = context.WithCancelCause(ctx)
 	y.pacing.Go(func() { y.cancel(y.pace()) }) // It ends with End.
 	return y, y.ctx, nil
 }
 
-func (y *Steady) pace() error {
-	var people []*talk.Person
-	err := y.fleet.do(y.ctx, func() {
-		for _, p := range y.people() {
+func (b *Background) pace() error {
+	var people []*simclient.User
+	err := b.pool.do(b.ctx, func() {
+		for _, p := range b.users() {
 			people = append(people, p)
-			p.Give(y.plan.InFlight)
+			p.AddSlots(b.plan.InFlight)
 		}
 	})
-	tick := time.NewTicker(y.plan.Pace)
+	tick := time.NewTicker(b.plan.Pace)
 	defer tick.Stop()
 	for n := 0; err == nil; n++ {
 		<-tick.C
-		err = y.fleet.do(y.ctx, func() {
-			if y.over {
+		err = b.pool.do(b.ctx, func() {
+			if b.over {
 				return
 			}
-			y.burst(people[n%len(people)])
+			b.burst(people[n%len(people)])
 			if n%moveEvery == 0 {
-				for l := range y.fleet.roaming.links { // Any one.
-					l.hangUp(&y.fleet.roaming.moves.Freely)
+				for l := range b.pool.failover.links { // Any one.
+					l.disconnect(&b.pool.failover.moves.Freely)
 					break
 				}
 			}
 		})
 		if err == nil {
-			err = context.Cause(y.ctx)
+			err = context.Cause(b.ctx)
 		}
 	}
 	return err
 }
 
-func (y *Steady) burst(p *talk.Person) {
-	y.allowed = 1 + rand.N(steadyBurst)
-	p.Give(0)
+func (b *Background) burst(p *simclient.User) {
+	b.allowed = 1 + rand.N(steadyBurst)
+	p.AddSlots(0)
 	if err := p.Conversation().Send(); err != nil {
-		y.fleet.fail(err)
+		b.pool.fail(err)
 	}
-	y.allowed = 0
+	b.allowed = 0
 }
 
-// on runs a function on the event loop. An error ends the load.
-func (y *Steady) on(what func()) error {
-	if err := y.fleet.do(y.ctx, what); err != nil {
-		y.cancel(err)
+// onLoop runs a function on the event loop. An error ends the load.
+func (b *Background) onLoop(what func()) error {
+	if err := b.pool.do(b.ctx, what); err != nil {
+		b.cancel(err)
 	}
-	return context.Cause(y.ctx)
+	return context.Cause(b.ctx)
 }
 
 // Mark begins the time that Silence measures.
-func (y *Steady) Mark() error {
-	return y.on(func() { y.acked, y.silence = y.fleet.now(), 0 })
+func (b *Background) Mark() error {
+	return b.onLoop(func() { b.acked, b.silence = b.pool.now(), 0 })
 }
 
-// Silence waits until a message that is written from now on is acknowledged. It returns the longest time since Mark in which none was.
-func (y *Steady) Silence() (longest time.Duration, err error) {
-	for since, answered := y.fleet.now(), false; err == nil && !answered; time.Sleep(y.plan.Pace) {
-		if time.Duration(y.fleet.now()-since) > Stragglers {
+// LongestStall waits until a message that is written from now on is acknowledged. It returns the longest time since Mark in which none was.
+func (b *Background) LongestStall() (longest time.Duration, err error) {
+	for since, answered := b.pool.now(), false; err == nil && !answered; time.Sleep(b.plan.Pace) {
+		if time.Duration(b.pool.now()-since) > Stragglers {
 			return 0, fmt.Errorf("no new message was acknowledged for %v", Stragglers)
 		}
-		err = y.on(func() { answered, longest = y.newest >= since, time.Duration(y.silence) })
+		err = b.onLoop(func() { answered, longest = b.newest >= since, time.Duration(b.silence) })
 	}
 	return longest, err
 }
 
-// Settle holds new messages back until all earlier ones are acknowledged and delivered. It returns an error if that does not
+// Drain holds new messages back until all earlier ones are acknowledged and delivered. It returns an error if that does not
 // happen, or if the oracle has seen a fault.
-func (y *Steady) Settle() (err error) {
+func (b *Background) Drain() (err error) {
 	var owed int64
 	var faults []string
 	look := func() {
 		owed, faults = 0, nil
-		for _, c := range y.all {
-			owed += c.Account.Owed()
-			faults = append(faults, c.Account.Faults()...)
+		for _, c := range b.all {
+			owed += c.Checker.Outstanding()
+			faults = append(faults, c.Checker.Faults()...)
 		}
-		y.over = owed > 0
+		b.over = owed > 0
 	}
-	for end := time.Now().Add(Stragglers); ; time.Sleep(y.plan.Pace) {
-		switch err := y.on(look); {
+	for end := time.Now().Add(Stragglers); ; time.Sleep(b.plan.Pace) {
+		switch err := b.onLoop(look); {
 		case err != nil:
 			return err
 		case faults != nil:
@@ -150,13 +150,13 @@ func (y *Steady) Settle() (err error) {
 }
 
 // End waits for the last messages, counts, and compares the whole history on each node with what was sent.
-func (y *Steady) End(ctx context.Context) (r *Report, err error) {
-	y.cancel(nil)
-	y.pacing.Wait()
-	defer func() { err = errors.Join(err, y.fleet.close()) }()
-	r = &Report{Parameters: y.plan.parameters()}
-	if err := y.settle(ctx, r); err != nil {
+func (b *Background) End(ctx context.Context) (r *Report, err error) {
+	b.cancel(nil)
+	b.pacing.Wait()
+	defer func() { err = errors.Join(err, b.pool.close()) }()
+	r = &Report{Parameters: b.plan.parameters()}
+	if err := b.settle(ctx, r); err != nil {
 		return r, err
 	}
-	return r, y.verdict(ctx, r)
+	return r, b.verdict(ctx, r)
 }

@@ -22,8 +22,8 @@ const (
 	loginGoal, returnGoal, goalDialogs = 150, 500, 50
 )
 
-// logins is what one kind of login has cost.
-type logins struct {
+// loginStats is what one kind of login has cost.
+type loginStats struct {
 	count   int
 	cpu     time.Duration
 	times   *hdrhistogram.Histogram
@@ -40,25 +40,25 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	}
 	withSize := p
 	withSize.Size = MaxSize // Nobody writes, but a load needs one.
-	c, err := newSociety(s, withSize, 2*p.Users)
+	c, err := newPopulation(s, withSize, 2*p.Users)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, c.fleet.close()) }()
-	silent := func(r *talk.Rules) { r.Senders = 0 }
+	defer func() { err = errors.Join(err, c.pool.close()) }()
+	silent := func(r *simclient.Config) { r.Senders = 0 }
 	for _, pair := range ring(p.Users, p.Dialogs) {
-		c.meet(pair, silent)
+		c.addConversation(pair, silent)
 	}
 	for n := p.Users; n < 2*p.Users; n++ {
-		c.meet([]int{n}, silent)
+		c.addConversation([]int{n}, silent)
 	}
-	if err := c.found(ctx); err != nil {
+	if err := c.provision(ctx); err != nil {
 		return nil, err
 	}
 	if err := c.connect(ctx); err != nil {
 		return nil, err
 	}
-	var first, again [2]logins // of those who return, and of those without conversations
+	var first, again [2]loginStats // of those who return, and of those without conversations
 	for range p.Rounds {
 		if err := c.logAllIn(ctx, &first, s.Restart); err != nil {
 			return nil, err
@@ -67,12 +67,12 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 			return nil, err
 		}
 	}
-	rest, err := c.restingCores(ctx)
+	rest, err := c.idleCores(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if p.Profile != "" { // In a round of its own, because a profile costs CPU, and its length must be known before.
-		extra := [2]logins{{took: first[0].took, profile: p.Profile + ".return"}, {took: first[1].took, profile: p.Profile + ".login"}}
+		extra := [2]loginStats{{took: first[0].took, profile: p.Profile + ".return"}, {took: first[1].took, profile: p.Profile + ".login"}}
 		if err := c.logAllIn(ctx, &extra, s.Restart); err != nil {
 			return nil, err
 		}
@@ -94,10 +94,10 @@ func Connect(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 }
 
 // logAllIn cuts everybody off, restarts the server unless that is nil, and measures the logins of each half of the people.
-func (c *society) logAllIn(ctx context.Context, halves *[2]logins, restart func(context.Context) error) error {
-	if err := c.fleet.do(ctx, func() {
-		for _, p := range c.hosts {
-			c.fleet.comings.leave(p)
+func (pop *population) logAllIn(ctx context.Context, halves *[2]loginStats, restart func(context.Context) error) error {
+	if err := pop.pool.do(ctx, func() {
+		for _, p := range pop.hosts {
+			pop.pool.reconnector.leave(p)
 		}
 	}); err != nil {
 		return err
@@ -107,22 +107,22 @@ func (c *society) logAllIn(ctx context.Context, halves *[2]logins, restart func(
 			return exit.Errorf(exit.Server, "restart the server: %w", err)
 		}
 	}
-	before, err := c.rested(ctx)
+	before, err := pop.usageAfterPause(ctx)
 	if err != nil {
 		return err
 	}
 	for _, i := range []int{1, 0} {
-		half, people := &halves[i], c.hosts[i*c.plan.Users:][:c.plan.Users]
+		half, people := &halves[i], pop.hosts[i*pop.plan.Users:][:pop.plan.Users]
 		if half.times == nil {
-			half.times = talk.NewHistogram()
+			half.times = simclient.NewHistogram()
 		}
 		var after Usage
 		began, work := time.Now(), errgroup.Group{}
 		if half.profile != "" {
-			work.Go(func() error { return c.server.Profile(ctx, half.profile, half.took+time.Second) }) // It is waited for below.
+			work.Go(func() error { return pop.server.Profile(ctx, half.profile, half.took+time.Second) }) // It is waited for below.
 		}
-		if err = c.logIn(ctx, people, half.times); err == nil {
-			after, err = c.rested(ctx)
+		if err = pop.logIn(ctx, people, half.times); err == nil {
+			after, err = pop.usageAfterPause(ctx)
 		}
 		if err := errors.Join(err, work.Wait()); err != nil {
 			return err
@@ -133,23 +133,23 @@ func (c *society) logAllIn(ctx context.Context, halves *[2]logins, restart func(
 	return nil
 }
 
-// rested returns the server's usage after a pause, in which it finishes what it does after a reply.
-func (c *society) rested(ctx context.Context) (Usage, error) {
-	if err := c.wait(ctx, c.plan.Warmup, c.plan.Progress.Running("waiting", c.plan.Warmup, nil)); err != nil {
+// usageAfterPause returns the server's usage after a pause, in which it finishes what it does after a reply.
+func (pop *population) usageAfterPause(ctx context.Context) (Usage, error) {
+	if err := pop.wait(ctx, pop.plan.Warmup, pop.plan.Progress.Running("waiting", pop.plan.Warmup, nil)); err != nil {
 		return Usage{}, err
 	}
-	return c.server.Usage(ctx)
+	return pop.server.Usage(ctx)
 }
 
-// restingCores returns how much CPU the server uses while nobody does anything.
-func (c *society) restingCores(ctx context.Context) (float64, error) {
-	before, err := c.server.Usage(ctx)
+// idleCores returns how much CPU the server uses while nobody does anything.
+func (pop *population) idleCores(ctx context.Context) (float64, error) {
+	before, err := pop.server.Usage(ctx)
 	if err != nil {
 		return 0, err
 	}
 	began, after := time.Now(), before
-	for range c.plan.Rounds {
-		if after, err = c.rested(ctx); err != nil {
+	for range pop.plan.Rounds {
+		if after, err = pop.usageAfterPause(ctx); err != nil {
 			return 0, err
 		}
 	}
@@ -157,17 +157,17 @@ func (c *society) restingCores(ctx context.Context) (float64, error) {
 }
 
 // logIn connects people, and returns an error unless they have recovered all their conversations.
-func (c *society) logIn(ctx context.Context, people []*talk.Person, times *hdrhistogram.Histogram) error {
-	if err := c.fleet.do(ctx, func() { c.fleet.logins = times }); err != nil {
+func (pop *population) logIn(ctx context.Context, people []*simclient.User, times *hdrhistogram.Histogram) error {
+	if err := pop.pool.do(ctx, func() { pop.pool.logins = times }); err != nil {
 		return err
 	}
-	if err := c.fleet.join(ctx, c.server, people, c.plan.Progress.Stage("logging in", len(people))); err != nil {
+	if err := pop.pool.join(ctx, pop.server, people, pop.plan.Progress.Stage("logging in", len(people))); err != nil {
 		return err
 	}
 	var wrong error
-	err := c.fleet.do(ctx, func() {
+	err := pop.pool.do(ctx, func() {
 		for _, p := range people {
-			if slices.ContainsFunc(p.Seats(), func(s *talk.Person) bool { return s.Channel() != "" && !s.Recovered() }) {
+			if slices.ContainsFunc(p.Memberships(), func(s *simclient.User) bool { return s.Channel() != "" && !s.Recovered() }) {
 				wrong = fmt.Errorf("%s has sent a position for each conversation, but has not recovered all", p.Name)
 			}
 		}
@@ -177,9 +177,9 @@ func (c *society) logIn(ctx context.Context, people []*talk.Person, times *hdrhi
 
 // addTo adds the figures of the first logins of one kind, and the cost of those that followed soon. What the server uses anyway is shown, and
 // not subtracted: it is known too roughly.
-func (l logins) addTo(r *Report, name, row string, again logins, restingCores, goal float64) {
+func (l loginStats) addTo(r *Report, name, row string, again loginStats, restingCores, goal float64) {
 	if l.cpu > 0 { // Without the internal listener it is not known.
-		r.More.Row(row, result.CPU("cpu_per_"+name, "server CPU", Micros(l.cpu)/float64(l.count)).WithGoal(goal).OnTop("server CPU per "+name),
+		r.More.Row(row, result.CPU("cpu_per_"+name, "server CPU", Micros(l.cpu)/float64(l.count)).WithGoal(goal).AsHeadline("server CPU per "+name),
 			result.Fact("resting_cpu_per_"+name, "of it also at rest", restingCores*Micros(l.took)/float64(r.Parameters.Users), result.Microseconds),
 			result.CPU("cpu_per_"+name+"_again", "soon again", Micros(again.cpu)/float64(again.count)))
 	}

@@ -23,9 +23,9 @@ const (
 // Processes are the commands that start the processes of a load. Each must run Work.
 type Processes [][]string
 
-// A crew is the processes of a load, as their leader sees them. The leader has no users, and alone measures the server.
-type crew struct {
-	*team.Team
+// A leader is the processes of a load, as their leader sees them. The leader has no users, and alone measures the server.
+type leader struct {
+	*coordinator.Group
 	server *Server
 	plan   Plan
 }
@@ -34,17 +34,17 @@ type crew struct {
 func part(total, i, n int) int { return total * i / n }
 
 // start starts the processes and gives each its share of the plan's users, who are in pairs, or of its silent connections.
-func (all Processes) start(ctx context.Context, s *Server, p Plan, doors []*Server) (*crew, error) {
-	shares, n := make([]*share, len(all)), len(all)
-	codec, _ := p.Codec.(talk.Centrifuge) // Only Kith is measured this way.
+func (all Processes) start(ctx context.Context, s *Server, p Plan, endpoints []*Server) (*leader, error) {
+	shares, n := make([]*assignment, len(all)), len(all)
+	codec, _ := p.Codec.(simclient.Centrifuge) // Only Kith is measured this way.
 	for i := range shares {
-		one := &share{Worker: i, Tokens: map[string]string{}, InFlight: p.InFlight, Size: p.Size, Hasty: p.Hasty, Warmup: p.Warmup, Duration: p.Duration, Codec: codec}
+		one := &assignment{Worker: i, Tokens: map[string]string{}, InFlight: p.InFlight, Size: p.Size, Hasty: p.Hasty, Warmup: p.Warmup, Duration: p.Duration, Codec: codec}
 		one.First = 2*part(p.Users/2, i, n) + part(p.Connections, i, n)
 		one.Users = 2 * (part(p.Users/2, i+1, n) - part(p.Users/2, i, n))
 		one.Silent = part(p.Connections, i+1, n) - part(p.Connections, i, n)
 		one.Rate = part(p.Rate, i+1, n) - part(p.Rate, i, n)
-		for _, node := range doors {
-			one.Nodes = append(one.Nodes, door{node.Address, node.URL, node.TLS})
+		for _, node := range endpoints {
+			one.Nodes = append(one.Nodes, endpoint{node.Address, node.URL, node.TLS})
 		}
 		for user := one.First; user < one.First+one.Users+one.Silent; user++ {
 			token, err := s.Token(UserName(user))
@@ -55,12 +55,12 @@ func (all Processes) start(ctx context.Context, s *Server, p Plan, doors []*Serv
 		}
 		shares[i] = one
 	}
-	t, err := team.Start(ctx, all)
+	t, err := coordinator.Start(ctx, all)
 	if err != nil {
 		return nil, err
 	}
-	c := &crew{Team: t, server: s, plan: p}
-	if _, err := c.ask(ctx, func(i int) order { return order{Share: shares[i]} }); err != nil {
+	c := &leader{Group: t, server: s, plan: p}
+	if _, err := c.ask(ctx, func(i int) command { return command{Share: shares[i]} }); err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -75,13 +75,13 @@ func (all Processes) fit(connections int) error {
 	return nil
 }
 
-func (c *crew) ask(ctx context.Context, what func(worker int) order) ([]outcome, error) {
-	return team.Ask[order, outcome](ctx, c.Team, what)
+func (l *leader) ask(ctx context.Context, what func(worker int) command) ([]commandResult, error) {
+	return coordinator.Ask[command, commandResult](ctx, l.Group, what)
 }
 
-// tell gives all the same order.
-func (c *crew) tell(ctx context.Context, o order) error {
-	_, err := c.ask(ctx, func(int) order { return o })
+// broadcast gives all the same order.
+func (l *leader) broadcast(ctx context.Context, o command) error {
+	_, err := l.ask(ctx, func(int) command { return o })
 	return err
 }
 
@@ -104,26 +104,26 @@ func (all Processes) Direct(ctx context.Context, s *Server, p Plan) (*Report, er
 	if err != nil {
 		return nil, err
 	}
-	return r, cmp.Or(c.conclude(ctx, r), r.Schedule.err())
+	return r, cmp.Or(c.collectVerdict(ctx, r), r.Schedule.err())
 }
 
 // drive lets all begin at the same time, and measures the server meanwhile.
-func (c *crew) drive(ctx context.Context) (*Report, error) {
+func (l *leader) drive(ctx context.Context) (*Report, error) {
 	start := time.Now().Add(startIn)
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
-	var before, after mark
+	var before, after snapshot
 	watched := make(chan error, 1)
 	go func() { // It is waited for below.
 		var err error
-		before, after, err = c.watch(watching, start)
+		before, after, err = l.watch(watching, start)
 		watched <- err
 	}()
-	parts, err := c.ask(ctx, func(i int) order {
-		if c.plan.Rate == 0 {
-			return order{Drive: start}
+	parts, err := l.ask(ctx, func(i int) command {
+		if l.plan.Rate == 0 {
+			return command{Drive: start}
 		}
-		return order{Drive: start.Add(time.Duration(i) * time.Second / time.Duration(c.plan.Rate))} // Or their messages would come in bursts.
+		return command{Drive: start.Add(time.Duration(i) * time.Second / time.Duration(l.plan.Rate))} // Or their messages would come in bursts.
 	})
 	if err != nil {
 		stop()
@@ -135,20 +135,20 @@ func (c *crew) drive(ctx context.Context) (*Report, error) {
 	for _, p := range parts {
 		series = append(series, p.Series)
 	}
-	c.plan.Progress.recorder().join(start, series)
+	l.plan.Progress.recorder().join(start, series)
 	sum, seconds := merge(parts), after.at.Sub(before.at).Seconds()
 	after.counts.Acked, after.counts.Delivered = uint64(sum.Rate*seconds+0.5), uint64(sum.DeliveryRate*seconds+0.5)
-	after.times = &talk.Times{Acked: sum.Acked.Histogram, Delivered: sum.Delivered.Histogram}
-	r := newReport(c.plan, before, after)
+	after.times = &simclient.Times{Acked: sum.Acked.Histogram, Delivered: sum.Delivered.Histogram}
+	r := newReport(l.plan, before, after)
 	sum.Schedule.addTo(r)
-	r.More.Row("load processes", result.Count("processes", "", c.Size()), result.Fact("start_late", "the last began late by", Micros(sum.Late)/1e3, result.Milliseconds))
+	r.More.Row("load processes", result.Count("processes", "", l.Size()), result.Fact("start_late", "the last began late by", Micros(sum.Late)/1e3, result.Milliseconds))
 	return r, nil
 }
 
 // watch returns the server's usage at the two ends of the measurement.
-func (c *crew) watch(ctx context.Context, start time.Time) (before, after mark, err error) {
-	p := c.plan
-	if before, err = c.markAt(ctx, "warming up", start.Add(p.Warmup)); err != nil {
+func (l *leader) watch(ctx context.Context, start time.Time) (before, after snapshot, err error) {
+	p := l.plan
+	if before, err = l.snapshotAt(ctx, "warming up", start.Add(p.Warmup)); err != nil {
 		return before, after, err
 	}
 	profiled := make(chan error, 1)
@@ -157,27 +157,27 @@ func (c *crew) watch(ctx context.Context, start time.Time) (before, after mark, 
 			profiled <- nil
 			return
 		}
-		profiled <- c.server.profileAll(ctx, p.Profile, p.Duration)
+		profiled <- l.server.profileAll(ctx, p.Profile, p.Duration)
 	}()
-	after, err = c.markAt(ctx, result.Measuring, start.Add(p.Warmup+p.Duration))
+	after, err = l.snapshotAt(ctx, result.Measuring, start.Add(p.Warmup+p.Duration))
 	p.Progress.Clear()
 	return before, after, errors.Join(err, <-profiled)
 }
 
-// markAt waits for a time, and returns the server's usage.
-func (c *crew) markAt(ctx context.Context, what string, at time.Time) (m mark, err error) {
-	for shown := c.plan.Progress.Running(what, time.Until(at), nil); time.Now().Before(at); shown() {
+// snapshotAt waits for a time, and returns the server's usage.
+func (l *leader) snapshotAt(ctx context.Context, what string, at time.Time) (m snapshot, err error) {
+	for shown := l.plan.Progress.Running(what, time.Until(at), nil); time.Now().Before(at); shown() {
 		if err := Sleep(ctx, min(ShowEvery, time.Until(at))); err != nil {
 			return m, err
 		}
 	}
-	m.usage, err = c.server.usageOfAll(ctx)
+	m.usage, err = l.server.usageOfAll(ctx)
 	m.at = time.Now()
 	return m, err
 }
 
 // merge adds up the outcomes of all processes. Their lateness is that of the worst one.
-func merge(parts []outcome) (sum outcome) {
+func merge(parts []commandResult) (sum commandResult) {
 	for _, p := range parts {
 		sum.Rate, sum.DeliveryRate = sum.Rate+p.Rate, sum.DeliveryRate+p.DeliveryRate
 		sum.Acked, sum.Delivered = sum.Acked.Plus(p.Acked), sum.Delivered.Plus(p.Delivered)
@@ -190,34 +190,34 @@ func merge(parts []outcome) (sum outcome) {
 			}
 		}
 		if m := p.Moves; m != nil {
-			t := cmp.Or(sum.Moves, &Moves{})
-			sum.Moves = &Moves{Ended: t.Ended + m.Ended, Refused: t.Refused + m.Refused, Silent: t.Silent + m.Silent, Freely: t.Freely + m.Freely}
+			t := cmp.Or(sum.Moves, &FailoverCounts{})
+			sum.Moves = &FailoverCounts{Ended: t.Ended + m.Ended, Refused: t.Refused + m.Refused, Silent: t.Silent + m.Silent, Freely: t.Freely + m.Freely}
 		}
 	}
 	return sum
 }
 
-// conclude adds what the oracles of all processes have counted, and gives one verdict.
-func (c *crew) conclude(ctx context.Context, r *Report) (err error) {
-	parts, err := c.ask(ctx, func(int) order { return order{Settle: true} })
+// collectVerdict adds what the oracles of all processes have counted, and gives one verdict.
+func (l *leader) collectVerdict(ctx context.Context, r *Report) (err error) {
+	parts, err := l.ask(ctx, func(int) command { return command{Settle: true} })
 	if err != nil {
 		return err
 	}
-	if err := c.CompareClocks(ctx); err != nil { // One may have jumped.
+	if err := l.CompareClocks(ctx); err != nil { // One may have jumped.
 		return err
 	}
 	sum := merge(parts)
 	r.Count(sum.Counts)
 	if r.faults = sum.Faults; sum.Moves != nil {
-		r.moved(len(c.server.nodes()), *sum.Moves)
+		r.addFailovers(len(l.server.nodes()), *sum.Moves)
 	}
-	if r.Versions, err = versions(ctx, c.server.reachable(ctx)[0]); err != nil {
+	if r.Versions, err = versions(ctx, l.server.reachable(ctx)[0]); err != nil {
 		return err
 	}
-	if err := r.verdict(); err != nil || c.server.URL == "" {
+	if err := r.verdict(); err != nil || l.server.URL == "" {
 		return err
 	}
-	if err := c.tell(ctx, order{Read: true}); err != nil {
+	if err := l.broadcast(ctx, command{Read: true}); err != nil {
 		return fmt.Errorf("compare the history with what was sent: %w", err)
 	}
 	return nil

@@ -33,8 +33,8 @@ func figure(r *Report, name string) float64 {
 	return f.Value
 }
 
-func TestSeveralProcessesMakeOneReport(t *testing.T) {
-	s, p := newFake(codecs["protobuf"]), plan(10)
+func TestProcesses_ProduceOneReport(t *testing.T) {
+	s, p := newFakeServer(codecs["protobuf"]), plan(10)
 	var published atomic.Uint64
 	s.tamper = func(_ string, _ int, frame []byte) [][]byte {
 		published.Add(1)
@@ -47,12 +47,12 @@ func TestSeveralProcessesMakeOneReport(t *testing.T) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r.Sent == 0 || 2*r.Sent != published.Load() || r.Delivered != r.Sent || len(s.seats) != 10 || r.Schedule == nil || figure(r, "processes") != 2 {
-		t.Errorf("the report is %+v, after %d publications to %d users", r, published.Load(), len(s.seats))
+	if r.Sent == 0 || 2*r.Sent != published.Load() || r.Delivered != r.Sent || len(s.conns) != 10 || r.Schedule == nil || figure(r, "processes") != 2 {
+		t.Errorf("the report is %+v, after %d publications to %d users", r, published.Load(), len(s.conns))
 	}
 }
 
-func TestTheOutcomesOfProcessesAreAddedUp(t *testing.T) {
+func TestProcesses_SumResults(t *testing.T) {
 	took := func(micros, times int64) result.Histogram {
 		h := result.Histogram{}.Plus(result.Histogram{})
 		if err := h.RecordValues(micros, times); err != nil {
@@ -60,7 +60,7 @@ func TestTheOutcomesOfProcessesAreAddedUp(t *testing.T) {
 		}
 		return h
 	}
-	sum := merge([]outcome{
+	sum := merge([]commandResult{
 		{Rate: 3, Delivered: took(1000, 90), Schedule: &ScheduleReport{Unsent: 1, LateP99Ms: 20}},
 		{Rate: 4, Delivered: took(2000, 10), Schedule: &ScheduleReport{Unsent: 2, LateP99Ms: 1, Kept: true}},
 	})
@@ -71,7 +71,7 @@ func TestTheOutcomesOfProcessesAreAddedUp(t *testing.T) {
 
 // doubling returns a server that sends the first message for one user twice.
 func doubling(t *testing.T, user int) *Server {
-	s := newFake(codecs["protobuf"])
+	s := newFakeServer(codecs["protobuf"])
 	s.tamper = func(to string, n int, frame []byte) [][]byte {
 		if to == UserName(user) && n == 0 {
 			return [][]byte{frame, frame}
@@ -81,16 +81,16 @@ func doubling(t *testing.T, user int) *Server {
 	return s.listen(t)
 }
 
-func TestAFaultInOneProcessIsTheVerdictOfAll(t *testing.T) {
+func TestProcesses_OneFaultFailsAll(t *testing.T) {
 	r, err := twoProcesses.Direct(t.Context(), doubling(t, 9), plan(10))
 	if exit.Of(err) != exit.Wrong || r == nil || r.Duplicated != 1 {
 		t.Errorf("the report is %+v, %v; want one duplicate", r, err)
 	}
 }
 
-func TestHeldSocketsAreProbedFromTheOldestToTheNewest(t *testing.T) {
+func TestHold_ProbesOldestToNewest(t *testing.T) {
 	p := Plan{Kind: "sockets", Connections: 101, Codec: codecs["protobuf"]}
-	r, err := twoProcesses.Hold(t.Context(), newFake(codecs["protobuf"]).listen(t), p)
+	r, err := twoProcesses.Hold(t.Context(), newFakeServer(codecs["protobuf"]).listen(t), p)
 	if err != nil || r.Delivered != 4*probedPairs || figure(r, "sockets") != 101 {
 		t.Errorf("the report is %+v, %v", r, err)
 	}
@@ -99,27 +99,27 @@ func TestHeldSocketsAreProbedFromTheOldestToTheNewest(t *testing.T) {
 	}
 }
 
-func TestTheNeedsOfAMillionAreComputedFromTheGrowth(t *testing.T) {
-	at := func(sockets int, cpu time.Duration) holding {
-		h := holding{sockets: sockets}
+func TestHold_ExtrapolatesToMillion(t *testing.T) {
+	at := func(sockets int, cpu time.Duration) socketSnapshot {
+		h := socketSnapshot{sockets: sockets}
 		h.usage, h.at = Usage{RSS: 1e8 + 2000*uint64(sockets), CPU: cpu}, time.Time{}.Add(100*cpu)
 		return h
 	}
 	r := &Report{}
-	r.held(at(4000, 0), at(10_000, time.Second), at(10_000, 2*time.Second).mark, 2, 4000)
+	r.addSocketCosts(at(4000, 0), at(10_000, time.Second), at(10_000, 2*time.Second).snapshot, 2, 4000)
 	for name, want := range map[string]float64{"memory_per_connection": 2000, "million_memory": 6.1e9, "million_cpu": 1, "million_sockets_per_node": 500_000} {
 		if got := figure(r, name); got != want {
 			t.Errorf("%s = %v, want %v", name, got, want)
 		}
 	}
 	r = &Report{}
-	if r.held(at(40, 0), at(100, time.Second), at(100, 2*time.Second).mark, 1, 4000); figure(r, "million_memory") != 0 {
+	if r.addSocketCosts(at(40, 0), at(100, time.Second), at(100, 2*time.Second).snapshot, 1, 4000); figure(r, "million_memory") != 0 {
 		t.Error("a million is computed from a hundred")
 	}
 }
 
-func TestEachProcessConnectsFromAddressesOfItsOwn(t *testing.T) {
-	s, seen := newFake(codecs["protobuf"]).listen(t), map[string]bool{}
+func TestProcesses_UseDistinctSourceAddresses(t *testing.T) {
+	s, seen := newFakeServer(codecs["protobuf"]).listen(t), map[string]bool{}
 	for worker := range 2 {
 		dial := sourcesOf(worker, s.Address)
 		for range sources {

@@ -13,15 +13,15 @@ import (
 // metricOpened counts all sessions that a node has ever had.
 const metricOpened = "kith_gateway_sessions_opened_total"
 
-// Visit carries out a load on a server that somebody else has started, and makes sure whose usage the report has: the
+// RunExternal carries out a load on a server that somebody else has started, and makes sure whose usage the report has: the
 // internal listener may be that of one node among several, or of another server.
-func (s *Server) Visit(ctx context.Context, load func() (*Report, error)) (*Report, error) {
-	before, known := s.opened(ctx)
+func (s *Server) RunExternal(ctx context.Context, load func() (*Report, error)) (*Report, error) {
+	before, known := s.sessionsOpened(ctx)
 	r, err := load()
 	if r == nil {
 		return nil, err
 	}
-	if after, still := s.opened(ctx); known && still && after == before && exit.Of(err) != exit.Wrong {
+	if after, still := s.sessionsOpened(ctx); known && still && after == before && exit.Of(err) != exit.Wrong {
 		return nil, exit.Errorf(exit.Usage, "the server at %s has had none of the load's connections to %s: name the right one with --internal", s.Internal, s.Address)
 	}
 	var status cluster.Status
@@ -36,8 +36,8 @@ func (s *Server) Visit(ctx context.Context, load func() (*Report, error)) (*Repo
 	return r, err
 }
 
-// opened returns how many sessions all nodes have had, if they say so.
-func (s *Server) opened(ctx context.Context) (sum float64, known bool) {
+// sessionsOpened returns how many sessions all nodes have had, if they say so.
+func (s *Server) sessionsOpened(ctx context.Context) (sum float64, known bool) {
 	for _, n := range s.nodes() {
 		values, err := n.metrics(ctx, 0, metricOpened)
 		if err != nil {

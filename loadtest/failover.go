@@ -16,16 +16,16 @@ const (
 	redialAfter = 50 * time.Millisecond
 	// redialTimeout bounds one such attempt: the other nodes may be quicker.
 	redialTimeout = time.Second
-	// usualPatience is the least time for which a user waits at a silent node. Longer than a node takes to notice that it is cut off.
-	usualPatience = 6 * time.Second
-	// mostPatience is the longest such time.
-	mostPatience = 8 * time.Second
+	// defaultTimeout is the least time for which a user waits at a silent node. Longer than a node takes to notice that it is cut off.
+	defaultTimeout = 6 * time.Second
+	// maxTimeout is the longest such time.
+	maxTimeout = 8 * time.Second
 	// lookEvery is how often the users are looked at for that.
 	lookEvery = 250 * time.Millisecond
 )
 
-// Moves counts why users have gone to another node. Attempts that follow at once are not counted.
-type Moves struct {
+// FailoverCounts counts why users have gone to another node. Attempts that follow at once are not counted.
+type FailoverCounts struct {
 	Ended   uint64 `json:"ended"`   // their connection has ended
 	Refused uint64 `json:"refused"` // a message was refused, with a code that says to try again
 	Silent  uint64 `json:"silent"`  // they gave up waiting
@@ -33,83 +33,83 @@ type Moves struct {
 }
 
 // figures adds its figures, unless it is nil.
-func (m *Moves) figures(all *result.Figures) {
-	if m != nil {
-		all.Row("went to another node", result.Count("moves_ended", "after an ended connection", m.Ended),
-			result.Count("moves_refused", "a refusal", m.Refused), result.Count("moves_silent", "a silence", m.Silent))
+func (c *FailoverCounts) figures(all *result.Figures) {
+	if c != nil {
+		all.Row("went to another node", result.Count("moves_ended", "after an ended connection", c.Ended),
+			result.Count("moves_refused", "a refusal", c.Refused), result.Count("moves_silent", "a silence", c.Silent))
 	}
 }
 
-// roaming lets the users of a fleet go on at another node when theirs fails. Its goroutines end with ctx.
-type roaming struct {
-	nodes    []*Server
-	patience time.Duration // the least one
-	ctx      context.Context
-	cancel   context.CancelFunc
+// failover lets the users of a fleet go on at another node when theirs fails. Its goroutines end with ctx.
+type failover struct {
+	nodes   []*Server
+	timeout time.Duration // the least one
+	ctx     context.Context
+	cancel  context.CancelFunc
 
 	// These are used only on the event loop.
-	links map[*link]struct{} // open ones
-	moves Moves
+	links map[*userConn]struct{} // open ones
+	moves FailoverCounts
 
 	mu      sync.Mutex // held to add to running, and to cancel
 	running sync.WaitGroup
 }
 
-// roam lets the users who join from now on change nodes.
-func (f *fleet) roam(nodes []*Server, patience time.Duration) {
-	f.roaming = &roaming{nodes: nodes, patience: patience, links: map[*link]struct{}{}}
-	f.roaming.ctx, f.roaming.cancel = context.WithCancel(context.Background())
+// enableFailover lets the users who join from now on change nodes.
+func (cp *connPool) enableFailover(nodes []*Server, timeout time.Duration) {
+	cp.failover = &failover{nodes: nodes, timeout: timeout, links: map[*userConn]struct{}{}}
+	cp.failover.ctx, cp.failover.cancel = context.WithCancel(context.Background())
 }
 
-func (r *roaming) spawn(work func()) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.ctx.Err() == nil {
-		r.running.Go(work)
+func (f *failover) spawn(work func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.ctx.Err() == nil {
+		f.running.Go(work)
 	}
 }
 
-func (r *roaming) stop() {
-	r.mu.Lock()
-	r.cancel()
-	r.mu.Unlock()
-	r.running.Wait()
+func (f *failover) stop() {
+	f.mu.Lock()
+	f.cancel()
+	f.mu.Unlock()
+	f.running.Wait()
 }
 
 // add begins to look after a link.
-func (r *roaming) add(l *link, now int64) {
-	r.links[l] = struct{}{}
-	l.heard, l.patience = now, r.patience+rand.N(mostPatience-r.patience)
+func (f *failover) add(l *userConn, now int64) {
+	f.links[l] = struct{}{}
+	l.heard, l.timeout = now, f.timeout+rand.N(maxTimeout-f.timeout)
 }
 
 // survives reports whether the user of a link goes on after an error in what they have read.
-func (r *roaming) survives(l *link, err error) bool {
-	if r == nil || !l.joined {
+func (f *failover) survives(l *userConn, err error) bool {
+	if f == nil || !l.joined {
 		return false
 	}
-	if errors.Is(err, talk.ErrRefused) {
-		l.why = &r.moves.Refused
+	if errors.Is(err, simclient.ErrRefused) {
+		l.why = &f.moves.Refused
 	}
-	return errors.Is(err, talk.ErrTryAgain) || errors.Is(err, errRead)
+	return errors.Is(err, simclient.ErrTryAgain) || errors.Is(err, errRead)
 }
 
-// move connects the user of a closed link to one of the other nodes.
-func (f *fleet) move(closed *link) {
-	r := f.roaming
+// failOver connects the user of a closed link to one of the other nodes.
+func (cp *connPool) failOver(closed *userConn) {
+	r := cp.failover
 	if closed.why == nil {
 		closed.why = &r.moves.Ended
 	}
-	if closed.person.Ready() {
+	if closed.user.Ready() {
 		*closed.why++
 	}
 	delete(r.links, closed)
-	closed.person.Disconnected()
+	closed.user.Disconnected()
 	r.spawn(func() {
 		for node := closed.node; r.ctx.Err() == nil; {
 			time.Sleep(redialAfter)
 			node = (node + 1 + rand.N(len(r.nodes)-1)) % len(r.nodes)
 			ctx, cancel := context.WithTimeout(r.ctx, redialTimeout)
-			err := f.enroll(ctx, r.nodes[node], &link{person: closed.person, node: node, joined: true})
+			err := cp.enroll(ctx, r.nodes[node], &userConn{user: closed.user, node: node, joined: true})
 			if cancel(); err == nil {
 				return
 			}
@@ -118,15 +118,15 @@ func (f *fleet) move(closed *link) {
 }
 
 // watch closes the links of users who have waited in vain, until the fleet is closed. Somebody must have joined.
-func (f *fleet) watch() {
-	r := f.roaming
+func (cp *connPool) watch() {
+	r := cp.failover
 	look := func() {
 		for l := range r.links {
-			if l.person.Ready() && l.person.Conversation().Account.Owed() == 0 {
-				l.heard = f.now()
+			if l.user.Ready() && l.user.Conversation().Checker.Outstanding() == 0 {
+				l.heard = cp.now()
 			}
-			if time.Duration(f.now()-l.heard) > l.patience {
-				l.hangUp(&r.moves.Silent)
+			if time.Duration(cp.now()-l.heard) > l.timeout {
+				l.disconnect(&r.moves.Silent)
 			}
 		}
 	}
@@ -137,15 +137,15 @@ func (f *fleet) watch() {
 				return
 			case <-time.After(lookEvery):
 			}
-			if err := f.do(r.ctx, look); err != nil && r.ctx.Err() == nil {
-				f.fail(err) // do has taken it from those who wait for it.
+			if err := cp.do(r.ctx, look); err != nil && r.ctx.Err() == nil {
+				cp.fail(err) // do has taken it from those who wait for it.
 				return
 			}
 		}
 	})
 }
 
-func (l *link) hangUp(why *uint64) {
-	l.why = why
-	_ = l.conn.Close() // It may be closed already.
+func (c *userConn) disconnect(why *uint64) {
+	c.why = why
+	_ = c.conn.Close() // It may be closed already.
 }

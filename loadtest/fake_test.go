@@ -16,22 +16,22 @@ import (
 	"kith/loadtest/talk"
 )
 
-// A fake is a server for pairs that can be made to lose, change or repeat messages. It
+// A fakeServer is a server for pairs that can be made to lose, change or repeat messages. It
 // encodes its output with the same package as the real server.
-type fake struct {
-	codec talk.Centrifuge
+type fakeServer struct {
+	codec simclient.Centrifuge
 	// tamper returns the frames to send in place of the nth publication to a user.
 	tamper func(user string, n int, frame []byte) [][]byte
 	refuse bool // refuse all messages
 
 	mu    sync.Mutex // guards what is below, and the seats
-	seats map[string]*fakeSeat
+	conns map[string]*fakeConn
 	seqs  map[uint64]uint64
 }
 
-// A fakeSeat is a connection.
-type fakeSeat struct {
-	server   *fake
+// A fakeConn is a connection.
+type fakeConn struct {
+	server   *fakeServer
 	user     string
 	upgraded bool
 	in       []byte
@@ -40,18 +40,18 @@ type fakeSeat struct {
 	write    func([]byte)
 }
 
-func newFake(c talk.Centrifuge) *fake {
-	return &fake{codec: c, seats: map[string]*fakeSeat{}, seqs: map[uint64]uint64{},
+func newFakeServer(c simclient.Centrifuge) *fakeServer {
+	return &fakeServer{codec: c, conns: map[string]*fakeConn{}, seqs: map[uint64]uint64{},
 		tamper: func(_ string, _ int, frame []byte) [][]byte { return [][]byte{frame} }}
 }
 
 // open adds a connection.
-func (s *fake) open(write func([]byte)) *fakeSeat {
-	return &fakeSeat{server: s, write: write, upgraded: s.codec.Raw}
+func (s *fakeServer) open(write func([]byte)) *fakeConn {
+	return &fakeConn{server: s, write: write, upgraded: s.codec.Raw}
 }
 
 // receive processes bytes from a client.
-func (c *fakeSeat) receive(b []byte) error {
+func (c *fakeConn) receive(b []byte) error {
 	c.server.mu.Lock()
 	defer c.server.mu.Unlock()
 	c.in = append(c.in, b...)
@@ -81,7 +81,7 @@ func (c *fakeSeat) receive(b []byte) error {
 }
 
 // message splits the next message off the received bytes.
-func (c *fakeSeat) message() (m []byte, n int, err error) {
+func (c *fakeConn) message() (m []byte, n int, err error) {
 	if !c.server.codec.Raw {
 		m, n, err := c.frames.Next(c.in, 1<<16, 1<<16)
 		return m.Data, n, err
@@ -94,14 +94,14 @@ func (c *fakeSeat) message() (m []byte, n int, err error) {
 }
 
 // frame encodes a message of the server.
-func (c *fakeSeat) frame(message []byte) []byte {
+func (c *fakeConn) frame(message []byte) []byte {
 	if c.server.codec.Raw {
 		return message
 	}
 	return wire.AppendFrame(nil, c.server.codec.Dialect.Protocol.Opcode(), message)
 }
 
-func (c *fakeSeat) command(cmd *protocol.Command) error {
+func (c *fakeConn) command(cmd *protocol.Command) error {
 	s := c.server
 	d := s.codec.Dialect
 	switch {
@@ -109,7 +109,7 @@ func (c *fakeSeat) command(cmd *protocol.Command) error {
 		return nil
 	case cmd.Connect != nil:
 		c.user = cmd.Connect.Token // The tests use the user's name as the token.
-		s.seats[c.user] = c
+		s.conns[c.user] = c
 		reply, err := d.Protocol.AppendReply(nil, &protocol.Reply{Id: cmd.Id, Connect: &protocol.ConnectResult{Client: "x"}})
 		c.write(c.frame(reply))
 		c.write(c.frame(d.Protocol.AppendPing(nil)))
@@ -129,7 +129,7 @@ func (c *fakeSeat) command(cmd *protocol.Command) error {
 }
 
 // send gives a message a seq, acknowledges it and publishes it to both users.
-func (c *fakeSeat) send(cmd *protocol.Command) error {
+func (c *fakeConn) send(cmd *protocol.Command) error {
 	s := c.server
 	d := s.codec.Dialect
 	if s.refuse {
@@ -155,8 +155,8 @@ func (c *fakeSeat) send(cmd *protocol.Command) error {
 	if !ok {
 		return errors.New("a message cannot be encoded")
 	}
-	channel := talk.ChannelOf(req.ConversationId)
-	for user, seat := range s.seats {
+	channel := simclient.ChannelOf(req.ConversationId)
+	for user, seat := range s.conns {
 		if (entity.Secret{}).DirectNumber(1, user, c.user) != req.ConversationId && user != c.user {
 			continue
 		}
@@ -172,7 +172,7 @@ func (c *fakeSeat) send(cmd *protocol.Command) error {
 
 // listen serves a fake on loopback until the test ends, and returns it as a server to
 // measure.
-func (s *fake) listen(t *testing.T) *Server {
+func (s *fakeServer) listen(t *testing.T) *Server {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -196,7 +196,7 @@ func (s *fake) listen(t *testing.T) *Server {
 	return &Server{Address: ln.Addr().String(), Token: func(user string) (string, error) { return user, nil }}
 }
 
-func serveFake(s *fake, conn net.Conn) {
+func serveFake(s *fakeServer, conn net.Conn) {
 	defer func() { _ = conn.Close() }() // The client may already have disconnected.
 	seat := s.open(func(b []byte) { _, _ = conn.Write(b) })
 	for buf := make([]byte, 4096); ; {

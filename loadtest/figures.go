@@ -27,7 +27,7 @@ func (r *Report) Figures() (all result.Figures) {
 		return append(all, slices.DeleteFunc(slices.Clone(r.More), func(f result.Figure) bool { return !f.Fault })...)
 	}
 	if r.Rate != nil {
-		all.Row("rate", result.Gain("rate", "messages", *r.Rate, result.PerSecond).OnTop("messages"),
+		all.Row("rate", result.Gain("rate", "messages", *r.Rate, result.PerSecond).AsHeadline("messages"),
 			result.Gain("delivery_rate", "deliveries", r.deliveries, result.PerSecond))
 	}
 	if r.Details != nil {
@@ -44,15 +44,15 @@ func (r *Report) Figures() (all result.Figures) {
 
 func (r *Report) usageFigures(all *result.Figures) {
 	const cpu, memory = "server CPU", "server memory"
-	all.Row(cpu, result.Cost("cpu_per_message", "per message", result.Known(r.CPUPerMessage), result.Microseconds).OnTop("server CPU per message"))
+	all.Row(cpu, result.Cost("cpu_per_message", "per message", result.Known(r.CPUPerMessage), result.Microseconds).AsHeadline("server CPU per message"))
 	if r.CPUPerMessage != nil && r.kernelPerMessage > 0 {
 		all.Row(cpu, result.Cost("kernel_cpu_per_message", "in the kernel", r.kernelPerMessage, result.Microseconds))
 	}
 	all.Row(cpu, result.Cost("cpu_per_delivery", "per delivery", result.Known(r.CPUPerDelivery), result.Microseconds),
-		result.Cost("cpu_per_login", "per login", result.Known(r.CPUPerLogin), result.Microseconds).OnTop("server CPU per login"))
+		result.Cost("cpu_per_login", "per login", result.Known(r.CPUPerLogin), result.Microseconds).AsHeadline("server CPU per login"))
 	all.Row("fsyncs", result.Fact("fsyncs", "", result.Known(r.Fsyncs), result.Things))
-	all.Row(memory, result.Cost("memory", "", result.Known(r.RSS), result.Bytes).OnTop(memory),
-		result.Cost("memory_per_connection", "per connection", result.Known(r.BytesPerConnection), result.Bytes).OnTop("memory per connection"))
+	all.Row(memory, result.Cost("memory", "", result.Known(r.RSS), result.Bytes).AsHeadline(memory),
+		result.Cost("memory_per_connection", "per connection", result.Known(r.BytesPerConnection), result.Bytes).AsHeadline("memory per connection"))
 }
 
 func (r *Report) echoFigures(all *result.Figures) {

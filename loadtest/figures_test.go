@@ -8,10 +8,10 @@ import (
 	"kith/loadtest/inprocess"
 )
 
-func TestTheFiguresOfEachLoadHaveNamesOfTheirOwn(t *testing.T) {
+func TestFigures_HaveUniqueNames(t *testing.T) {
 	one, bytes := new(1.0), new(uint64(1))
 	for _, r := range []*loadtest.Report{
-		{Rate: one, RSS: bytes, CPUPerMessage: one, CPUPerDelivery: one, CPUPerLogin: one, Fsyncs: bytes, BytesPerConnection: one, Moves: &loadtest.Moves{}},
+		{Rate: one, RSS: bytes, CPUPerMessage: one, CPUPerDelivery: one, CPUPerLogin: one, Fsyncs: bytes, BytesPerConnection: one, Moves: &loadtest.FailoverCounts{}},
 		{Details: &features.FilesReport{CPUPerFile: one, QuietRSS: bytes, PeakRSS: bytes}}, {Details: &features.AssistantReport{}}, {Details: &features.PushReport{}},
 		{Details: &inprocess.NearbyReport{}, RSS: bytes}, {Details: &inprocess.TribeReport{}, RSS: bytes}, {Details: &inprocess.SearchReport{}, RSS: bytes},
 	} {

@@ -40,10 +40,10 @@ func (l *load) readBack(ctx context.Context) error {
 }
 
 // read reads one conversation as its first user.
-func (l *load) read(ctx context.Context, node *Server, c *talk.Conversation) error {
+func (l *load) read(ctx context.Context, node *Server, c *simclient.Conversation) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	reader, err := Dial(ctx, node, c.People[0].Name)
+	reader, err := Dial(ctx, node, c.Users[0].Name)
 	if err != nil {
 		return err
 	}
@@ -55,8 +55,8 @@ func (l *load) read(ctx context.Context, node *Server, c *talk.Conversation) err
 }
 
 // CompareHistory compares the last messages of a conversation, or all, with the pages of its history.
-func CompareHistory(c *talk.Conversation, all bool, read func(*pb.HistoryRequest) (*pb.HistoryResponse, error)) error {
-	low, high := c.Account.Span()
+func CompareHistory(c *simclient.Conversation, all bool, read func(*pb.HistoryRequest) (*pb.HistoryResponse, error)) error {
+	low, high := c.Checker.Span()
 	if low == 0 {
 		return nil // There are no messages.
 	}
@@ -64,7 +64,7 @@ func CompareHistory(c *talk.Conversation, all bool, read func(*pb.HistoryRequest
 	if !all && high > readEvents && high-readEvents > after {
 		after, whole = high-readEvents, false
 	}
-	reading := c.Account.Reading(whole)
+	reading := c.Checker.NewHistoryCheck(whole)
 	for more := true; more; {
 		page, err := read(&pb.HistoryRequest{ConversationId: c.ID(), Where: &pb.HistoryRequest_After{After: after}, Limit: readPage})
 		if err != nil {

@@ -22,11 +22,11 @@ func Idle(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	if p.Connections < firstPart {
 		return nil, exit.Errorf(exit.Usage, "%d connections are too few to measure the memory of one", p.Connections)
 	}
-	if err := Fits(p.Connections); err != nil {
+	if err := CheckConnectionLimit(p.Connections); err != nil {
 		return nil, err
 	}
 	if s.Restart != nil {
-		if err := introduce(ctx, s, p); err != nil {
+		if err := registerUsers(ctx, s, p); err != nil {
 			return nil, err
 		}
 	}
@@ -34,17 +34,17 @@ func Idle(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, l.fleet.close()) }()
-	people := l.silent()
+	defer func() { err = errors.Join(err, l.pool.close()) }()
+	people := l.idleUsers()
 	if err := s.prepare(ctx, people); err != nil {
 		return nil, err
 	}
 	first := p.Connections / firstPart
-	few, err := l.gatherIdle(ctx, people[:first])
+	few, err := l.connectIdle(ctx, people[:first])
 	if err != nil {
 		return nil, err
 	}
-	all, err := l.gatherIdle(ctx, people[first:])
+	all, err := l.connectIdle(ctx, people[first:])
 	if err != nil {
 		return nil, err
 	}
@@ -66,37 +66,37 @@ func Idle(ctx context.Context, s *Server, p Plan) (r *Report, err error) {
 	return r, err
 }
 
-// introduce connects all users once, disconnects them and restarts the server.
-func introduce(ctx context.Context, s *Server, p Plan) error {
+// registerUsers connects all users once, disconnects them and restarts the server.
+func registerUsers(ctx context.Context, s *Server, p Plan) error {
 	l, err := newLoad(s, p, 0)
 	if err != nil {
 		return err
 	}
-	people := l.silent()
-	err = l.fleet.join(ctx, s, people, p.Progress.Stage("introducing", len(people)))
-	if err := errors.Join(err, l.fleet.close()); err != nil {
+	people := l.idleUsers()
+	err = l.pool.join(ctx, s, people, p.Progress.Stage("introducing", len(people)))
+	if err := errors.Join(err, l.pool.close()); err != nil {
 		return err
 	}
 	return s.Restart(ctx)
 }
 
-// silent returns all users. Their scripts only connect.
-func (l *load) silent() (people []*talk.Person) {
+// idleUsers returns all users. Their scripts only connect.
+func (l *load) idleUsers() (people []*simclient.User) {
 	for i := range l.plan.Connections {
-		alone := talk.NewConversation(l.rules, i, []string{UserName(i)}).People[0]
-		alone.Script = []talk.Step{l.connect()}
+		alone := simclient.NewConversation(l.rules, i, []string{UserName(i)}).Users[0]
+		alone.Script = []simclient.Step{l.connect()}
 		people = append(people, alone)
 	}
 	return people
 }
 
-// gatherIdle connects users, waits until the server is idle, and measures.
-func (l *load) gatherIdle(ctx context.Context, people []*talk.Person) (m mark, err error) {
-	if err := l.fleet.join(ctx, l.server, people, l.plan.Progress.Stage("connecting", len(people))); err != nil {
+// connectIdle connects users, waits until the server is idle, and measures.
+func (l *load) connectIdle(ctx context.Context, people []*simclient.User) (m snapshot, err error) {
+	if err := l.pool.join(ctx, l.server, people, l.plan.Progress.Stage("connecting", len(people))); err != nil {
 		return m, err
 	}
 	if err := l.wait(ctx, l.plan.Warmup, l.plan.Progress.Running("waiting", l.plan.Warmup, nil)); err != nil {
 		return m, err
 	}
-	return l.mark(ctx)
+	return l.snapshot(ctx)
 }

@@ -29,13 +29,13 @@ const (
 
 // A load is a Plan in progress.
 type load struct {
-	plan    Plan
-	server  *Server
-	fleet   *fleet
-	rules   *talk.Rules
-	all     []*talk.Conversation
-	beats   []beat   // of an open loop that does more than let all senders write
-	society *society // nil if each person has one conversation, and stays
+	plan       Plan
+	server     *Server
+	pool       *connPool
+	rules      *simclient.Config
+	all        []*simclient.Conversation
+	tasks      []periodicTask // of an open loop that does more than let all senders write
+	population *population    // nil if each person has one conversation, and stays
 
 	through atomic.Uint64
 	drained bool
@@ -49,12 +49,12 @@ func newLoad(s *Server, p Plan, senders int) (*load, error) {
 	}
 	l := &load{plan: p, server: s}
 	var err error
-	if l.fleet, err = newFleet(); err != nil {
+	if l.pool, err = newConnPool(); err != nil {
 		return nil, err
 	}
-	l.rules = &talk.Rules{
+	l.rules = &simclient.Config{
 		Codec: p.Codec, Run: fmt.Sprintf("%08x", rand.Uint32()), TextBytes: p.Size, InFlight: p.InFlight, Senders: senders, Open: p.Rate > 0,
-		Seal: oracle.NewSeal(), Times: talk.NewTimes(), Now: l.fleet.now,
+		Signer: oracle.NewSigner(), Times: simclient.NewTimes(), Now: l.pool.now,
 		May: func() bool { return !l.over }, Through: func() { l.through.Add(1) },
 	}
 	return l, nil
@@ -81,7 +81,7 @@ func newDirect(s *Server, p Plan) (*load, error) {
 	if p.Users < 2 || p.Users%2 != 0 {
 		return nil, exit.Errorf(exit.Usage, "%d users cannot form pairs: the number must be even and at least 2", p.Users)
 	}
-	if err := Fits(p.Users); err != nil {
+	if err := CheckConnectionLimit(p.Users); err != nil {
 		return nil, err
 	}
 	l, err := newLoad(s, p, 2)
@@ -89,12 +89,12 @@ func newDirect(s *Server, p Plan) (*load, error) {
 		return nil, err
 	}
 	for i := range p.Users / 2 {
-		l.all = append(l.all, talk.NewConversation(l.rules, p.firstUser/2+i, []string{UserName(p.firstUser + 2*i), UserName(p.firstUser + 2*i + 1)}))
+		l.all = append(l.all, simclient.NewConversation(l.rules, p.firstUser/2+i, []string{UserName(p.firstUser + 2*i), UserName(p.firstUser + 2*i + 1)}))
 	}
 	if s.Token != nil { // An echo server has no users and needs no scripts.
 		for _, c := range l.all {
-			for _, p := range c.People { // Both open it, because a stranger can send only a request.
-				p.Script = []talk.Step{l.connect(), openDirect}
+			for _, p := range c.Users { // Both open it, because a stranger can send only a request.
+				p.Script = []simclient.Step{l.connect(), openDirect}
 			}
 		}
 	}
@@ -108,8 +108,8 @@ func UserName(n int) string { return fmt.Sprintf("%s%05d", UserPrefix, n) }
 const UserPrefix = "load-"
 
 // connect is the step that connects with a token.
-func (l *load) connect() talk.Step {
-	return talk.Step{Frame: func(p *talk.Person, id uint32) ([]byte, error) {
+func (l *load) connect() simclient.Step {
+	return simclient.Step{Frame: func(p *simclient.User, id uint32) ([]byte, error) {
 		token, err := l.server.Token(p.Name)
 		if err != nil {
 			return nil, err
@@ -119,18 +119,18 @@ func (l *load) connect() talk.Step {
 }
 
 // openDirect is the step that opens the conversation of a pair.
-var openDirect = talk.Step{
+var openDirect = simclient.Step{
 	Once: true,
-	Frame: func(p *talk.Person, id uint32) ([]byte, error) {
-		other := p.Conversation().People[1-p.Member()]
+	Frame: func(p *simclient.User, id uint32) ([]byte, error) {
+		other := p.Conversation().Users[1-p.Member()]
 		return p.Codec().Call(id, "Directs.Open", &pb.OpenDirectRequest{UserId: other.Name})
 	},
-	Reply: func(p *talk.Person, data []byte) error {
+	Reply: func(p *simclient.User, data []byte) error {
 		resp := &pb.OpenDirectResponse{}
 		if err := p.Codec().Decode(data, resp); err != nil {
 			return err
 		}
-		p.Conversation().Is(resp.ConversationId)
+		p.Conversation().SetID(resp.ConversationId)
 		return nil
 	},
 }
@@ -141,14 +141,14 @@ func Group(ctx context.Context, s *Server, p Plan) (*Report, error) {
 		return nil, exit.Errorf(exit.Usage, "%d senders and %d members are not possible: there must be at least two members and one sender, and at most all members, but not more than %d, can send",
 			p.Senders, p.Members, oracle.MaxSenders)
 	}
-	if err := Fits(p.Members); err != nil {
+	if err := CheckConnectionLimit(p.Members); err != nil {
 		return nil, err
 	}
 	names := make([]string, p.Members)
 	for i := range names {
 		names[i] = UserName(i)
 	}
-	id, err := gather(ctx, s, p, names)
+	id, err := createAndJoinGroup(ctx, s, p, names)
 	if err != nil {
 		return nil, fmt.Errorf("make a group of %d: %w", p.Members, err)
 	}
@@ -156,22 +156,22 @@ func Group(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := talk.NewConversation(l.rules, 0, names)
-	c.Is(id)
-	for _, person := range c.People {
-		person.Script = []talk.Step{l.connect()}
+	c := simclient.NewConversation(l.rules, 0, names)
+	c.SetID(id)
+	for _, person := range c.Users {
+		person.Script = []simclient.Step{l.connect()}
 		if p.Members > WatchedAbove {
 			person.Script = append(person.Script, subscribe)
 		}
 	}
-	l.all = []*talk.Conversation{c}
+	l.all = []*simclient.Conversation{c}
 	return l.run(ctx)
 }
 
 // subscribe is the step that subscribes to a large conversation, whose events are not sent
 // without a subscription.
-var subscribe = talk.Step{
-	Frame: func(p *talk.Person, id uint32) ([]byte, error) {
+var subscribe = simclient.Step{
+	Frame: func(p *simclient.User, id uint32) ([]byte, error) {
 		if p.Recovered() {
 			return nil, nil
 		}
@@ -184,9 +184,9 @@ var subscribe = talk.Step{
 // members who joined while the group was small do.
 const alreadySubscribed = 105
 
-// gather creates a group and makes all users join it. They disconnect at once, so that
+// createAndJoinGroup creates a group and makes all users join it. They disconnect at once, so that
 // they do not receive the events of others joining.
-func gather(ctx context.Context, s *Server, p Plan, names []string) (group uint64, err error) {
+func createAndJoinGroup(ctx context.Context, s *Server, p Plan, names []string) (group uint64, err error) {
 	if s.Peer != nil {
 		return 0, nil // It makes its group when it prepares.
 	}
@@ -194,25 +194,25 @@ func gather(ctx context.Context, s *Server, p Plan, names []string) (group uint6
 	if err != nil {
 		return 0, err
 	}
-	defer func() { err = errors.Join(err, l.fleet.close()) }()
-	l.fleet.leave = true
-	if group, err = create(ctx, s, names[0], l.rules.Run); err != nil {
+	defer func() { err = errors.Join(err, l.pool.close()) }()
+	l.pool.leave = true
+	if group, err = createGroup(ctx, s, names[0], l.rules.Run); err != nil {
 		return 0, err
 	}
-	c := talk.NewConversation(l.rules, 0, names)
-	c.Is(group)
-	for _, person := range c.People[1:] {
-		person.Script = []talk.Step{l.connect(), joinGroup}
+	c := simclient.NewConversation(l.rules, 0, names)
+	c.SetID(group)
+	for _, person := range c.Users[1:] {
+		person.Script = []simclient.Step{l.connect(), joinGroup}
 	}
-	return group, l.fleet.join(ctx, s, c.People[1:], p.Progress.Stage("joining the group", len(names)-1))
+	return group, l.pool.join(ctx, s, c.Users[1:], p.Progress.Stage("joining the group", len(names)-1))
 }
 
-var joinGroup = talk.Step{Frame: func(p *talk.Person, id uint32) ([]byte, error) {
+var joinGroup = simclient.Step{Frame: func(p *simclient.User, id uint32) ([]byte, error) {
 	return p.Codec().Call(id, "Groups.Join", &pb.JoinRequest{ConversationId: p.Conversation().ID()})
 }}
 
-// create creates a group that everybody may join.
-func create(ctx context.Context, s *Server, owner, run string) (group uint64, err error) {
+// createGroup creates a group that everybody may join.
+func createGroup(ctx context.Context, s *Server, owner, run string) (group uint64, err error) {
 	c, err := Dial(ctx, s, owner)
 	if err != nil {
 		return 0, err
@@ -236,35 +236,35 @@ func Dial(ctx context.Context, s *Server, user string) (*client.Client, error) {
 	return client.Dial(ctx, client.Config{URL: s.URL, Token: token, App: "kith load"})
 }
 
-// A mark is the state of a load at one moment.
-type mark struct {
+// A snapshot is the state of a load at one moment.
+type snapshot struct {
 	at     time.Time
 	usage  Usage
 	counts oracle.Counts
-	times  *talk.Times // since the previous mark
+	times  *simclient.Times // since the previous mark
 
 	schedule *ScheduleReport // only in the last mark of an open loop
 }
 
-// mark records the current state of the load.
-func (l *load) mark(ctx context.Context) (m mark, err error) {
+// snapshot records the current state of the load.
+func (l *load) snapshot(ctx context.Context) (m snapshot, err error) {
 	if m.usage, err = l.server.usageOfAll(ctx); err != nil {
 		return m, err
 	}
-	err = l.fleet.do(ctx, func() { m.at, m.counts, m.times = time.Now(), l.counts(), l.rules.Times.Take() })
+	err = l.pool.do(ctx, func() { m.at, m.counts, m.times = time.Now(), l.counts(), l.rules.Times.Take() })
 	return m, err
 }
 
 func (l *load) counts() (sum oracle.Counts) {
 	for _, c := range l.all {
-		sum = sum.Plus(c.Account.Counts())
+		sum = sum.Plus(c.Checker.Counts())
 	}
 	return sum
 }
 
 // run connects all users, drives the load and checks the result.
 func (l *load) run(ctx context.Context) (r *Report, err error) {
-	defer func() { err = errors.Join(err, l.fleet.close()) }()
+	defer func() { err = errors.Join(err, l.pool.close()) }()
 	if err := l.connectAll(ctx); err != nil {
 		return nil, err
 	}
@@ -274,7 +274,7 @@ func (l *load) run(ctx context.Context) (r *Report, err error) {
 	}
 	r = newReport(l.plan, before, after)
 	after.schedule.addTo(r)
-	if err := l.society.addTo(ctx, r); err != nil {
+	if err := l.population.addTo(ctx, r); err != nil {
 		return nil, err
 	}
 	if err := l.settle(ctx, r); err != nil {
@@ -286,32 +286,32 @@ func (l *load) run(ctx context.Context) (r *Report, err error) {
 	return r, cmp.Or(l.verdict(ctx, r), r.Schedule.err())
 }
 
-func (l *load) people() (all []*talk.Person) {
+func (l *load) users() (all []*simclient.User) {
 	for _, c := range l.all {
-		all = append(all, c.People...)
+		all = append(all, c.Users...)
 	}
 	return all
 }
 
 // connectAll connects all users. In a cluster they stay connected to some node from then on.
 func (l *load) connectAll(ctx context.Context) error {
-	if l.society != nil {
-		if err := l.society.connect(ctx); err != nil {
+	if l.population != nil {
+		if err := l.population.connect(ctx); err != nil {
 			return err
 		}
 		l.plan.Progress.recorder().follow(l)
 		return nil
 	}
 	if l.server.Others != nil {
-		l.fleet.roam(l.server.nodes(), cmp.Or(l.plan.patience, usualPatience))
+		l.pool.enableFailover(l.server.nodes(), cmp.Or(l.plan.timeout, defaultTimeout))
 	}
-	people := l.people()
+	people := l.users()
 	if err := l.server.prepare(ctx, people); err != nil {
 		return err
 	}
-	err := l.fleet.join(ctx, l.server, people, l.plan.Progress.Stage("connecting", len(people)))
+	err := l.pool.join(ctx, l.server, people, l.plan.Progress.Stage("connecting", len(people)))
 	if err == nil && l.server.Others != nil {
-		l.fleet.watch()
+		l.pool.watch()
 	}
 	if err == nil {
 		l.plan.Progress.recorder().follow(l)
@@ -321,11 +321,11 @@ func (l *load) connectAll(ctx context.Context) error {
 
 // drive starts the messages. It returns the marks at the beginning and at the end of
 // the measurement.
-func (l *load) drive(ctx context.Context) (before, after mark, err error) {
+func (l *load) drive(ctx context.Context) (before, after snapshot, err error) {
 	if l.rules.Open {
 		s := l.beginSchedule(ctx)
 		defer s.stop()
-		if before, after, err = l.measure(ctx, func() { s.late.Reset(); l.society.warm() }); err != nil {
+		if before, after, err = l.measure(ctx, func() { s.late.Reset(); l.population.onMeasureStart() }); err != nil {
 			return before, after, err
 		}
 		err = l.endSchedule(ctx, s, &after)
@@ -334,29 +334,29 @@ func (l *load) drive(ctx context.Context) (before, after mark, err error) {
 	begin := func() {
 		for _, c := range l.all {
 			for _, p := range c.Senders() {
-				p.Give(l.plan.InFlight)
+				p.AddSlots(l.plan.InFlight)
 			}
 			if err := c.Send(); err != nil {
-				l.fleet.fail(err)
+				l.pool.fail(err)
 			}
 		}
 	}
-	if err = l.fleet.do(ctx, begin); err != nil {
+	if err = l.pool.do(ctx, begin); err != nil {
 		return before, after, err
 	}
 	return l.measure(ctx, func() {})
 }
 
 // measure waits for the warm-up and the measurement. Between them it runs warm on the event loop.
-func (l *load) measure(ctx context.Context, warm func()) (before, after mark, err error) {
+func (l *load) measure(ctx context.Context, warm func()) (before, after snapshot, err error) {
 	shown := l.plan.Progress.Running("warming up", l.plan.Warmup, &l.through)
 	if err = l.wait(ctx, l.plan.Warmup, shown); err != nil {
 		return before, after, err
 	}
-	if before, err = l.mark(ctx); err != nil {
+	if before, err = l.snapshot(ctx); err != nil {
 		return before, after, err
 	}
-	if err = l.fleet.do(ctx, warm); err != nil {
+	if err = l.pool.do(ctx, warm); err != nil {
 		return before, after, err
 	}
 	profiled := make(chan error, 1)
@@ -369,15 +369,15 @@ func (l *load) measure(ctx context.Context, warm func()) (before, after mark, er
 	}()
 	shown = l.plan.Progress.Running(result.Measuring, l.plan.Duration, &l.through)
 	end := time.Now().Add(l.plan.Duration)
-	if l.society != nil && l.society.during != nil {
-		if err = l.society.during(ctx); err != nil {
+	if l.population != nil && l.population.during != nil {
+		if err = l.population.during(ctx); err != nil {
 			return before, after, err
 		}
 	}
 	if err = l.wait(ctx, time.Until(end), shown); err != nil {
 		return before, after, err
 	}
-	if after, err = l.mark(ctx); err != nil {
+	if after, err = l.snapshot(ctx); err != nil {
 		return before, after, err
 	}
 	return before, after, <-profiled
@@ -398,7 +398,7 @@ func (l *load) wait(ctx context.Context, d time.Duration, shown func()) error {
 			return nil
 		case <-tick.C:
 			shown()
-		case err := <-l.fleet.failed:
+		case err := <-l.pool.failed:
 			return err
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -410,9 +410,9 @@ func (l *load) wait(ctx context.Context, d time.Duration, shown func()) error {
 const askEvery = 10 * time.Millisecond
 
 // await asks a function on the event loop until it says true, or until the patience is over.
-func (l *load) await(ctx context.Context, patience time.Duration, reached func() bool) (ok bool, err error) {
-	for deadline := time.Now().Add(patience); ; time.Sleep(askEvery) {
-		if err = l.fleet.do(ctx, func() { ok = reached() }); err != nil || ok || time.Now().After(deadline) {
+func (l *load) await(ctx context.Context, timeout time.Duration, reached func() bool) (ok bool, err error) {
+	for deadline := time.Now().Add(timeout); ; time.Sleep(askEvery) {
+		if err = l.pool.do(ctx, func() { ok = reached() }); err != nil || ok || time.Now().After(deadline) {
 			return ok, err
 		}
 	}
@@ -427,7 +427,7 @@ func (l *load) drain(ctx context.Context) error {
 	l.plan.Progress.Clear()
 	_, err := l.await(ctx, Stragglers, func() bool {
 		l.over = true
-		return !slices.ContainsFunc(l.all, func(c *talk.Conversation) bool { return c.Account.Owed() != 0 })
+		return !slices.ContainsFunc(l.all, func(c *simclient.Conversation) bool { return c.Checker.Outstanding() != 0 })
 	})
 	return err
 }
@@ -437,24 +437,24 @@ func (l *load) settle(ctx context.Context, r *Report) error {
 	if err := l.drain(ctx); err != nil {
 		return err
 	}
-	return l.fleet.do(ctx, func() {
+	return l.pool.do(ctx, func() {
 		for _, c := range l.all {
-			r.Count(c.Account.Finish())
-			r.faults = append(r.faults, c.Account.Faults()...)
+			r.Count(c.Checker.Finish())
+			r.faults = append(r.faults, c.Checker.Faults()...)
 		}
-		if roaming := l.fleet.roaming; roaming != nil {
-			r.moved(len(roaming.nodes), roaming.moves)
+		if roaming := l.pool.failover; roaming != nil {
+			r.addFailovers(len(roaming.nodes), roaming.moves)
 		}
 	})
 }
 
-// misdelivered is the error of the oracle. It is the result, whatever has happened to the server since.
-type misdelivered struct{ error }
+// deliveryError is the error of the oracle. It is the result, whatever has happened to the server since.
+type deliveryError struct{ error }
 
 // verdict returns an error if messages were lost, duplicated or reordered, or have no answer.
 func (r *Report) verdict() error {
 	if err := r.counts().Err(); err != nil {
-		return fmt.Errorf("%w\n  %s", misdelivered{err}, strings.Join(r.faults[:min(len(r.faults), 10)], "\n  "))
+		return fmt.Errorf("%w\n  %s", deliveryError{err}, strings.Join(r.faults[:min(len(r.faults), 10)], "\n  "))
 	}
 	if r.Acked != r.Sent {
 		return exit.Errorf(exit.Server, "%d messages have no answer after %v", r.Sent-r.Acked, Stragglers)

@@ -16,7 +16,7 @@ import (
 	"kith/loadtest/talk"
 )
 
-var codecs = map[string]talk.Centrifuge{
+var codecs = map[string]simclient.Centrifuge{
 	"protobuf": {Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}},
 	"json":     {Dialect: wire.Dialect{Protocol: wire.JSON, Payload: wire.JSONPayload}},
 	"raw":      {Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}, Raw: true},
@@ -25,38 +25,38 @@ var codecs = map[string]talk.Centrifuge{
 // A pipe connects a pair to a fake without sockets.
 type pipe struct {
 	t        *testing.T
-	pair     *talk.Conversation
-	lines    [2]*line
+	pair     *simclient.Conversation
+	lines    [2]*pipeConn
 	left     int // messages that may still be sent
 	through  int
 	fragment int // how many bytes arrive at a time
 }
 
-// A line is one person's connection.
-type line struct {
-	seat    *fakeSeat
+// A pipeConn is one person's connection.
+type pipeConn struct {
+	seat    *fakeConn
 	in, out []byte // to the person, to the server
 }
 
 // Write implements talk.Link.
-func (l *line) Write(b []byte) error {
-	l.out = append(l.out, b...)
+func (c *pipeConn) Write(b []byte) error {
+	c.out = append(c.out, b...)
 	return nil
 }
 
-func newPipe(t *testing.T, s *fake, messages, fragment int) *pipe {
+func newPipe(t *testing.T, s *fakeServer, messages, fragment int) *pipe {
 	w := &pipe{t: t, left: messages, fragment: fragment}
-	rules := &talk.Rules{
-		Codec: s.codec, Run: "01234567", TextBytes: 128, InFlight: 4, Senders: 2, Seal: oracle.NewSeal(), Times: talk.NewTimes(),
+	rules := &simclient.Config{
+		Codec: s.codec, Run: "01234567", TextBytes: 128, InFlight: 4, Senders: 2, Signer: oracle.NewSigner(), Times: simclient.NewTimes(),
 		Now: func() int64 { return 0 }, Through: func() { w.through++ },
 		May: func() bool { w.left--; return w.left >= 0 },
 	}
-	w.pair = talk.NewConversation(rules, 0, []string{"ann", "bob"})
+	w.pair = simclient.NewConversation(rules, 0, []string{"ann", "bob"})
 	l := &load{server: &Server{Token: func(user string) (string, error) { return user, nil }}}
-	w.pair.People[0].Script = []talk.Step{l.connect(), openDirect}
-	w.pair.People[1].Script = []talk.Step{l.connect()}
-	for i, p := range w.pair.People {
-		end := &line{}
+	w.pair.Users[0].Script = []simclient.Step{l.connect(), openDirect}
+	w.pair.Users[1].Script = []simclient.Step{l.connect()}
+	for i, p := range w.pair.Users {
+		end := &pipeConn{}
 		end.seat = s.open(func(b []byte) { end.in = append(end.in, b...) })
 		w.lines[i], p.Link = end, end
 		if err := p.Begin(); err != nil {
@@ -70,9 +70,9 @@ func newPipe(t *testing.T, s *fake, messages, fragment int) *pipe {
 func (w *pipe) flow() error {
 	for busy := true; busy; {
 		busy = false
-		for i, p := range w.pair.People {
+		for i, p := range w.pair.Users {
 			l := w.lines[i]
-			l.out = append(l.out, p.Take()...)
+			l.out = append(l.out, p.TakeOutput()...)
 			out := l.out
 			l.out = nil
 			if err := l.seat.receive(out); err != nil {
@@ -103,23 +103,23 @@ func (w *pipe) talk() (oracle.Counts, error) {
 	if err := w.flow(); err != nil {
 		return oracle.Counts{}, err
 	}
-	for _, p := range w.pair.People {
+	for _, p := range w.pair.Users {
 		if !p.Ready() {
 			w.t.Fatalf("%s is not ready", p.Name)
 		}
-		p.Give(4)
+		p.AddSlots(4)
 	}
 	if err := w.pair.Send(); err != nil {
 		return oracle.Counts{}, err
 	}
 	err := w.flow()
-	return w.pair.Account.Finish(), err
+	return w.pair.Checker.Finish(), err
 }
 
-func TestACorrectServerHasNoFaults(t *testing.T) {
+func TestLoad_CorrectServerHasNoFaults(t *testing.T) {
 	for name, codec := range codecs {
 		for _, fragment := range []int{1, 7, 1 << 20} {
-			w := newPipe(t, newFake(codec), 300, fragment)
+			w := newPipe(t, newFakeServer(codec), 300, fragment)
 			got, err := w.talk()
 			if want := (oracle.Counts{Sent: 300, Acked: 300, Delivered: 300}); got != want || err != nil || w.through != 300 {
 				t.Errorf("%s, %d bytes at a time: %+v, %d through, %v; want %+v", name, fragment, got, w.through, err, want)
@@ -128,7 +128,7 @@ func TestACorrectServerHasNoFaults(t *testing.T) {
 	}
 }
 
-func TestFaultsOfTheServerAreCounted(t *testing.T) {
+func TestLoad_CountsServerFaults(t *testing.T) {
 	var held []byte
 	for _, c := range []struct {
 		name   string
@@ -165,7 +165,7 @@ func TestFaultsOfTheServerAreCounted(t *testing.T) {
 		}, oracle.Counts{Lost: 1, Duplicated: 1}},
 	} {
 		for name, codec := range codecs {
-			s := newFake(codec)
+			s := newFakeServer(codec)
 			s.tamper = c.tamper
 			got, err := newPipe(t, s, 300, 1<<20).talk()
 			if err != nil || got.Lost != c.want.Lost || got.Duplicated != c.want.Duplicated || got.Reordered != c.want.Reordered {
@@ -175,9 +175,9 @@ func TestFaultsOfTheServerAreCounted(t *testing.T) {
 	}
 }
 
-func TestARefusalEndsTheLoad(t *testing.T) {
+func TestLoad_EndsOnRefusal(t *testing.T) {
 	for name, codec := range codecs {
-		s := newFake(codec)
+		s := newFakeServer(codec)
 		s.refuse = true
 		if _, err := newPipe(t, s, 300, 1<<20).talk(); err == nil || !strings.Contains(err.Error(), "not you") {
 			t.Errorf("%s: %v, want the server's sentence", name, err)
@@ -190,11 +190,11 @@ func plan(users int) Plan {
 	return Plan{Kind: "direct", Users: users, InFlight: 2, Size: 64, Duration: 50 * time.Millisecond, Codec: codecs["protobuf"]}
 }
 
-func TestDirectMeasuresAServer(t *testing.T) {
+func TestDirect_MeasuresServer(t *testing.T) {
 	for name, codec := range codecs {
 		p := plan(20)
 		p.Codec = codec
-		r, err := Direct(t.Context(), newFake(codec).listen(t), p)
+		r, err := Direct(t.Context(), newFakeServer(codec).listen(t), p)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -204,8 +204,8 @@ func TestDirectMeasuresAServer(t *testing.T) {
 	}
 }
 
-func TestDirectFailsIfTheServerDuplicatesMessages(t *testing.T) {
-	s := newFake(codecs["protobuf"])
+func TestDirect_FailsOnDuplicates(t *testing.T) {
+	s := newFakeServer(codecs["protobuf"])
 	s.tamper = func(_ string, n int, frame []byte) [][]byte {
 		if n == 0 {
 			return [][]byte{frame, frame}
@@ -218,8 +218,8 @@ func TestDirectFailsIfTheServerDuplicatesMessages(t *testing.T) {
 	}
 }
 
-func TestDirectFailsIfTheServerHangsUp(t *testing.T) {
-	s := newFake(codecs["protobuf"])
+func TestDirect_FailsOnDisconnect(t *testing.T) {
+	s := newFakeServer(codecs["protobuf"])
 	s.tamper = func(_ string, n int, frame []byte) [][]byte {
 		if n == 20 { // The server sends a disconnect.
 			return [][]byte{wire.AppendClose(nil, 3001, "going away")}
@@ -233,9 +233,9 @@ func TestDirectFailsIfTheServerHangsUp(t *testing.T) {
 	}
 }
 
-func TestALoadEndsWithItsContext(t *testing.T) {
+func TestLoad_EndsWithContext(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
-	s := newFake(codecs["protobuf"])
+	s := newFakeServer(codecs["protobuf"])
 	why := errors.New("enough")
 	s.tamper = func(_ string, _ int, frame []byte) [][]byte {
 		cancel(why)
@@ -248,8 +248,8 @@ func TestALoadEndsWithItsContext(t *testing.T) {
 	}
 }
 
-func TestImpossibleLoadsAreRefused(t *testing.T) {
-	s := newFake(codecs["protobuf"]).listen(t)
+func TestLoad_RejectsImpossiblePlans(t *testing.T) {
+	s := newFakeServer(codecs["protobuf"]).listen(t)
 	type load func(context.Context, *Server, Plan) (*Report, error)
 	for _, c := range []struct {
 		run  load
@@ -272,7 +272,7 @@ func TestImpossibleLoadsAreRefused(t *testing.T) {
 	}
 }
 
-func TestTheEchoServerPassesMessagesOn(t *testing.T) {
+func TestEcho_ForwardsMessages(t *testing.T) {
 	until, end, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -283,7 +283,7 @@ func TestTheEchoServerPassesMessagesOn(t *testing.T) {
 		over <- echo.Serve(func(address string) error { at <- address; return nil }, until)
 	}()
 	p := plan(20)
-	p.Codec = talk.Echo{}
+	p.Codec = simclient.Echo{}
 	r, err := Direct(t.Context(), &Server{Address: <-at}, p)
 	if err != nil || r.Sent == 0 || r.Sent != r.Delivered || r.Sent != r.Acked {
 		t.Errorf("%+v, %v", r, err)
@@ -293,7 +293,7 @@ func TestTheEchoServerPassesMessagesOn(t *testing.T) {
 	}
 }
 
-func TestUsageOfAProcess(t *testing.T) {
+func TestUsage_ReadsProcess(t *testing.T) {
 	u, err := process(os.Getpid())
 	if err != nil {
 		t.Skipf("this system has no /proc: %v", err)
@@ -304,7 +304,7 @@ func TestUsageOfAProcess(t *testing.T) {
 }
 
 // Other programs read these keys.
-func TestTheReportHasAllKeys(t *testing.T) {
+func TestReport_HasAllKeys(t *testing.T) {
 	text, err := json.Marshal(&Report{})
 	if err != nil {
 		t.Fatal(err)
@@ -326,7 +326,7 @@ func TestTheReportHasAllKeys(t *testing.T) {
 	}
 }
 
-func TestTheReportShowsFaultsInRed(t *testing.T) {
+func TestReport_ShowsFaultsInRed(t *testing.T) {
 	rate, times := 1.0, [4]float64{1, 2, 3, 4}
 	r := &Report{Sent: 10, Lost: 3, Rate: &rate, AckP50Ms: &times[0], AckP99Ms: &times[1], E2EP50Ms: &times[2], E2EP99Ms: &times[3]}
 	var plain, coloured strings.Builder
@@ -338,14 +338,14 @@ func TestTheReportShowsFaultsInRed(t *testing.T) {
 	}
 }
 
-func TestScrapeRefusesOtherServers(t *testing.T) {
+func TestScrape_RejectsOtherServers(t *testing.T) {
 	if _, err := (&Server{Internal: "http://127.0.0.1:1"}).Usage(t.Context()); err == nil {
 		t.Error("there is a usage of a server that does not answer")
 	}
 }
 
 // If the program is not a server, Spawn returns an error and deletes the store.
-func TestSpawnRemovesWhatItMade(t *testing.T) {
+func TestSpawn_CleansUp(t *testing.T) {
 	dir := t.TempDir()
 	program := filepath.Join(dir, "program")
 	if err := os.WriteFile(program, []byte("#!/bin/sh\necho no\n"), 0o700); err != nil {

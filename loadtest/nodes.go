@@ -81,8 +81,8 @@ func (s *Server) Cluster(ctx context.Context, what httpapi.ClusterRequest, answe
 	return json.Unmarshal(text, answer)
 }
 
-// Whole reports whether a node's cluster has a leader and a number of nodes, which all serve. Of an even number, one has no vote.
-func Whole(s cluster.Status, nodes int) bool {
+// IsClusterHealthy reports whether a node's cluster has a leader and a number of nodes, which all serve. Of an even number, one has no vote.
+func IsClusterHealthy(s cluster.Status, nodes int) bool {
 	return s.Leader != "" && len(s.Nodes) == nodes && s.Spare >= (min(nodes, MaxNodes)-1)/2 &&
 		!slices.ContainsFunc(s.Nodes, func(n cluster.NodeStatus) bool { return !n.Ready })
 }
@@ -103,7 +103,7 @@ func (c *Child) Grow(ctx context.Context, nodes int, spawn func(settings ...stri
 		}
 		c.grown, c.Others = append(c.grown, other), append(c.Others, &other.Server)
 	}
-	for s := (cluster.Status{}); !Whole(s, nodes); time.Sleep(ShowEvery) {
+	for s := (cluster.Status{}); !IsClusterHealthy(s, nodes); time.Sleep(ShowEvery) {
 		if err := c.Cluster(ctx, httpapi.ClusterRequest{}, &s); err != nil {
 			return fmt.Errorf("wait until %d nodes serve: %w", nodes, err)
 		}

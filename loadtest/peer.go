@@ -10,13 +10,13 @@ import (
 // A Peer is a server that is not Kith. Direct, Group and Idle can measure one, with the codec talk.Echo. bench/peers has them.
 type Peer interface {
 	// Prepare makes the accounts and the groups of people, and tells each of them what to speak. It is not measured.
-	Prepare(ctx context.Context, people []*talk.Person) error
+	Prepare(ctx context.Context, people []*simclient.User) error
 	// Usage returns what all of its processes have used.
 	Usage() (Usage, error)
 }
 
 // prepare lets a peer prepare for people.
-func (s *Server) prepare(ctx context.Context, people []*talk.Person) error {
+func (s *Server) prepare(ctx context.Context, people []*simclient.User) error {
 	if s.Peer == nil {
 		return nil
 	}

@@ -24,7 +24,7 @@ type Plan struct {
 	Connections int           // for an idle load
 	InFlight    int           // per sender
 	Size        int           // bytes of text, or of a document
-	Pictures    bool          // for a load with files: they are pictures, not documents
+	Images      bool          // for a load with files: they are pictures, not documents
 	Width       int           // of these, in pixels
 	Stored      int           // files that are uploaded first
 	Cities      int           // for a load of people nearby
@@ -52,12 +52,12 @@ type Plan struct {
 	CacheBytes  int64         // of its store
 	Duration    time.Duration
 	Warmup      time.Duration // before the measurement
-	Codec       talk.Codec
+	Codec       simclient.Codec
 	Objective   slo.Objective // what must hold
 	Profile     string        // file for a profile of the server (CPU, or memory for an idle load); empty for none
 	Progress    *Progress     // nil for no progress
 
-	patience  time.Duration // with a silent node of a cluster, at least; 0: the usual one
+	timeout   time.Duration // with a silent node of a cluster, at least; 0: the usual one
 	firstUser int           // the number of the first user of this process
 	readAll   bool          // the whole history is read back
 }
@@ -114,7 +114,7 @@ func (p Plan) parameters() Parameters {
 	if p.Kind == "sockets" {
 		out.DurationS = p.Duration.Seconds()
 	}
-	if p.Pictures {
+	if p.Images {
 		out.SizeBytes, out.Width = 0, p.Width
 	}
 	return out

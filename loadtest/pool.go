@@ -37,26 +37,26 @@ const (
 	JoinTimeout = 30 * time.Second
 )
 
-// A fleet is a number of users with one connection each, all on one event loop.
-type fleet struct {
+// A connPool is a number of users with one connection each, all on one event loop.
+type connPool struct {
 	gnet.BuiltinEventEngine
 	client *gnet.Client
-	leave  bool          // users disconnect when their scripts are done
-	joined chan struct{} // one value for each user whose script is done
-	again  chan *link    // those whose login a peer has dropped
-	failed chan error    // the first error
+	leave  bool           // users disconnect when their scripts are done
+	joined chan struct{}  // one value for each user whose script is done
+	again  chan *userConn // those whose login a peer has dropped
+	failed chan error     // the first error
 	epoch  time.Time
 	loop   gnet.EventLoop // set when the first user is connected
 
-	closing func()                  // is called before the event loop ends; may be nil
-	roaming *roaming                // nil: a connection that ends is an error
-	comings *comings                // nil: nobody leaves and comes back
-	logins  *hdrhistogram.Histogram // of those who join, from before they connect; nil if that is not measured
+	closing     func()                  // is called before the event loop ends; may be nil
+	failover    *failover               // nil: a connection that ends is an error
+	reconnector *reconnector            // nil: nobody leaves and comes back
+	logins      *hdrhistogram.Histogram // of those who join, from before they connect; nil if that is not measured
 }
 
-// A link is the connection of one user.
-type link struct {
-	person *talk.Person
+// A userConn is the connection of one user.
+type userConn struct {
+	user   *simclient.User
 	conn   gnet.Conn
 	joined bool
 	tls    *tlsloop.Conn // nil without TLS
@@ -65,83 +65,83 @@ type link struct {
 	tries  int           // how often its user may still connect again if the login is dropped
 
 	// These are for a fleet whose people come and go.
-	gone  bool   // its user has left
-	visit *visit // nil unless its user is coming back
+	gone    bool              // its user has left
+	attempt *reconnectAttempt // nil unless its user is coming back
 
 	// These are for a fleet that roams.
-	node     int
-	heard    int64         // when something has last come, or nothing was expected
-	patience time.Duration // with a silent node
-	why      *uint64       // the count of the reason for which it is closed; nil: the server has done that
-	roams    bool          // a write may fail: then the link is closed, and its user goes on
+	node      int
+	heard     int64         // when something has last come, or nothing was expected
+	timeout   time.Duration // with a silent node
+	why       *uint64       // the count of the reason for which it is closed; nil: the server has done that
+	failsOver bool          // a write may fail: then the link is closed, and its user goes on
 }
 
 // errRead is in the errors of a connection that is broken.
 var errRead = errors.New("read")
 
 // Write implements talk.Link.
-func (l *link) Write(b []byte) (err error) {
-	if l.tls != nil {
-		_, err = l.tls.Write(b)
+func (c *userConn) Write(b []byte) (err error) {
+	if c.tls != nil {
+		_, err = c.tls.Write(b)
 	} else {
-		_, err = l.conn.Write(b)
+		_, err = c.conn.Write(b)
 	}
-	if err != nil && (l.roams || l.visit != nil) {
-		l.hangUp(nil)
+	if err != nil && (c.failsOver || c.attempt != nil) {
+		c.disconnect(nil)
 		return nil
 	}
 	return err
 }
 
 // read passes what has arrived to the user.
-func (l *link) read() error {
-	if l.tls != nil {
-		return l.decrypt()
+func (c *userConn) read() error {
+	if c.tls != nil {
+		return c.decrypt()
 	}
-	b, err := l.conn.Peek(-1)
+	b, err := c.conn.Peek(-1)
 	if err != nil {
-		return fmt.Errorf("%s: %w: %w", l.person.Name, errRead, err)
+		return fmt.Errorf("%s: %w: %w", c.user.Name, errRead, err)
 	}
-	n, err := l.person.Read(b)
+	n, err := c.user.Read(b)
 	if err != nil {
 		return err
 	}
-	_, err = l.conn.Discard(n)
+	_, err = c.conn.Discard(n)
 	return err
 }
 
 // decrypt is read for TLS connections.
-func (l *link) decrypt() error {
+func (c *userConn) decrypt() error {
 	for {
 		var err error
-		if l.left, err = l.tls.Append(l.left); errors.Is(err, tlsloop.ErrWouldBlock) {
+		if c.left, err = c.tls.Append(c.left); errors.Is(err, tlsloop.ErrWouldBlock) {
 			break
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w: %w", l.person.Name, errRead, err)
+			return fmt.Errorf("%s: %w: %w", c.user.Name, errRead, err)
 		}
-		n, err := l.person.Read(l.left)
+		n, err := c.user.Read(c.left)
 		if err != nil {
 			return err
 		}
-		l.left = l.left[:copy(l.left, l.left[n:])]
+		c.left = c.left[:copy(c.left, c.left[n:])]
 	}
-	if len(l.left) == 0 {
-		l.left = nil // Most users are silent.
+	if len(c.left) == 0 {
+		c.left = nil // Most users are silent.
 	}
 	return nil
 }
 
-// newFleet starts an event loop without users.
-func newFleet() (*fleet, error) {
-	f := &fleet{joined: make(chan struct{}, MaxConnections), again: make(chan *link, maxJoining), failed: make(chan error, 1), epoch: time.Now()}
+// newConnPool starts an event loop without users.
+func newConnPool() (*connPool, error) {
+	f := &connPool{joined: make(chan struct{}, MaxConnections), again: make(chan *userConn, maxJoining), failed: make(chan error, 1), epoch: time.Now()}
 	var err error
 	f.client, err = echo.Loop(f)
 	return f, err
 }
 
-// Fits returns an error if this process cannot make that many connections.
-func Fits(connections int) error {
+// CheckConnectionLimit returns an error if this process cannot make that many connections.
+func CheckConnectionLimit(connections int) error {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return fmt.Errorf("read the limit of open files: %w", err)
@@ -160,7 +160,7 @@ func Fits(connections int) error {
 }
 
 // join connects users and returns when all of their scripts are done. Neighbours get different nodes.
-func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, shown func(done int)) error {
+func (cp *connPool) join(ctx context.Context, s *Server, people []*simclient.User, shown func(done int)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	nodes := s.nodes()
@@ -169,13 +169,13 @@ func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, show
 		timeout := time.NewTimer(JoinTimeout)
 		defer timeout.Stop()
 		select {
-		case <-f.joined:
+		case <-cp.joined:
 			joining, done = joining-1, done+1
 			shown(done)
 			return nil
-		case l := <-f.again:
-			return f.enroll(ctx, s, &link{person: l.person, dialed: l.dialed, tries: l.tries - 1})
-		case err := <-f.failed:
+		case l := <-cp.again:
+			return cp.enroll(ctx, s, &userConn{user: l.user, dialed: l.dialed, tries: l.tries - 1})
+		case err := <-cp.failed:
 			return err
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -189,7 +189,7 @@ func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, show
 				return err
 			}
 		}
-		if err := f.enroll(ctx, nodes[i%len(nodes)], &link{person: p, node: i % len(nodes), dialed: f.now(), tries: s.moreLogins()}); err != nil {
+		if err := cp.enroll(ctx, nodes[i%len(nodes)], &userConn{user: p, node: i % len(nodes), dialed: cp.now(), tries: s.moreLogins()}); err != nil {
 			return fmt.Errorf("connect %s: %w", p.Name, err)
 		}
 		joining++
@@ -203,7 +203,7 @@ func (f *fleet) join(ctx context.Context, s *Server, people []*talk.Person, show
 }
 
 // enroll connects a link to a node, and passes it to the event loop.
-func (f *fleet) enroll(ctx context.Context, node *Server, l *link) error {
+func (cp *connPool) enroll(ctx context.Context, node *Server, l *userConn) error {
 	dial := node.dial
 	if dial == nil {
 		dial = dialTCP
@@ -220,13 +220,13 @@ func (f *fleet) enroll(ctx context.Context, node *Server, l *link) error {
 	}
 	if node.HelloAfter > 0 {
 		time.AfterFunc(node.HelloAfter, func() { // Others connect meanwhile.
-			if _, err := f.client.EnrollContext(conn, l); err != nil {
-				f.fail(err)
+			if _, err := cp.client.EnrollContext(conn, l); err != nil {
+				cp.fail(err)
 			}
 		})
 		return nil
 	}
-	_, err = f.client.EnrollContext(conn, l)
+	_, err = cp.client.EnrollContext(conn, l)
 	return err
 }
 
@@ -236,13 +236,13 @@ func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 
 // do runs a function on the event loop and waits for it. When it returns, even with an
 // error, the function is not running.
-func (f *fleet) do(ctx context.Context, what func()) error {
+func (cp *connPool) do(ctx context.Context, what func()) error {
 	done := make(chan struct{})
 	var begun atomic.Bool // also set when do gives up
-	if f.loop == nil {
+	if cp.loop == nil {
 		return errors.New("no user is connected")
 	}
-	err := f.loop.Execute(ctx, gnet.RunnableFunc(func(context.Context) error {
+	err := cp.loop.Execute(ctx, gnet.RunnableFunc(func(context.Context) error {
 		if begun.CompareAndSwap(false, true) {
 			what()
 		}
@@ -255,7 +255,7 @@ func (f *fleet) do(ctx context.Context, what func()) error {
 	select {
 	case <-done:
 		return nil
-	case err = <-f.failed:
+	case err = <-cp.failed:
 	case <-ctx.Done():
 		err = context.Cause(ctx)
 	}
@@ -266,110 +266,110 @@ func (f *fleet) do(ctx context.Context, what func()) error {
 }
 
 // close ends all connections.
-func (f *fleet) close() error {
-	if f.closing != nil {
-		f.closing()
+func (cp *connPool) close() error {
+	if cp.closing != nil {
+		cp.closing()
 	}
-	if f.roaming != nil {
-		f.roaming.stop()
+	if cp.failover != nil {
+		cp.failover.stop()
 	}
-	if f.comings != nil {
-		f.comings.stop()
+	if cp.reconnector != nil {
+		cp.reconnector.stop()
 	}
-	return f.client.Stop()
+	return cp.client.Stop()
 }
 
-func (f *fleet) now() int64 { return int64(time.Since(f.epoch)) }
+func (cp *connPool) now() int64 { return int64(time.Since(cp.epoch)) }
 
 // fail ends the load. Only the first error counts.
-func (f *fleet) fail(err error) gnet.Action {
+func (cp *connPool) fail(err error) gnet.Action {
 	select {
-	case f.failed <- err:
+	case cp.failed <- err:
 	default:
 	}
 	return gnet.Close
 }
 
 // OnOpen implements gnet.EventHandler.
-func (f *fleet) OnOpen(c gnet.Conn) (out []byte, action gnet.Action) {
-	l := c.Context().(*link)
-	l.conn, l.person.Link = c, l
+func (cp *connPool) OnOpen(c gnet.Conn) (out []byte, action gnet.Action) {
+	l := c.Context().(*userConn)
+	l.conn, l.user.Link = c, l
 	if l.tls != nil {
 		l.tls.MoveToLoop(c, l.tls.Unread())
 	}
-	if f.loop == nil {
-		f.loop = c.EventLoop()
+	if cp.loop == nil {
+		cp.loop = c.EventLoop()
 	}
-	if l.roams = f.roaming != nil; l.roams {
-		f.roaming.add(l, f.now())
+	if l.failsOver = cp.failover != nil; l.failsOver {
+		cp.failover.add(l, cp.now())
 	}
-	if f.comings != nil {
-		f.comings.links[l.person] = l
+	if cp.reconnector != nil {
+		cp.reconnector.links[l.user] = l
 	}
-	if err := l.person.Begin(); err != nil {
-		return nil, f.fail(fmt.Errorf("%s: %w", l.person.Name, err))
+	if err := l.user.Begin(); err != nil {
+		return nil, cp.fail(fmt.Errorf("%s: %w", l.user.Name, err))
 	}
-	if err := l.Write(l.person.Take()); err != nil {
-		return nil, f.fail(fmt.Errorf("%s: write: %w", l.person.Name, err))
+	if err := l.Write(l.user.TakeOutput()); err != nil {
+		return nil, cp.fail(fmt.Errorf("%s: write: %w", l.user.Name, err))
 	}
 	return nil, gnet.None
 }
 
 // OnTraffic implements gnet.EventHandler.
-func (f *fleet) OnTraffic(c gnet.Conn) gnet.Action {
-	l := c.Context().(*link)
-	if l.roams {
-		l.heard = f.now()
+func (cp *connPool) OnTraffic(c gnet.Conn) gnet.Action {
+	l := c.Context().(*userConn)
+	if l.failsOver {
+		l.heard = cp.now()
 	}
-	if err := l.read(); err != nil && (f.roaming.survives(l, err) || l.turnedAway(err)) {
+	if err := l.read(); err != nil && (cp.failover.survives(l, err) || l.rejected(err)) {
 		return gnet.Close
 	} else if err != nil {
-		return f.fail(err)
+		return cp.fail(err)
 	}
-	if out := l.person.Take(); len(out) > 0 {
+	if out := l.user.TakeOutput(); len(out) > 0 {
 		if err := l.Write(out); err != nil {
-			return f.fail(fmt.Errorf("%s: write: %w", l.person.Name, err))
+			return cp.fail(fmt.Errorf("%s: write: %w", l.user.Name, err))
 		}
 	}
-	if !l.joined && l.person.Ready() {
-		if l.joined = true; f.logins != nil {
-			talk.Record(f.logins, f.now()-l.dialed)
+	if !l.joined && l.user.Ready() {
+		if l.joined = true; cp.logins != nil {
+			simclient.Record(cp.logins, cp.now()-l.dialed)
 		}
-		f.joined <- struct{}{} // The channel has space for all users.
-		if f.leave {
+		cp.joined <- struct{}{} // The channel has space for all users.
+		if cp.leave {
 			return gnet.Close
 		}
 	}
-	if l.visit != nil {
-		f.comings.heard(l)
+	if l.attempt != nil {
+		cp.reconnector.onRead(l)
 	}
-	if err := l.person.Send(); err != nil {
-		return f.fail(err)
+	if err := l.user.Send(); err != nil {
+		return cp.fail(err)
 	}
 	return gnet.None
 }
 
 // OnClose implements gnet.EventHandler.
-func (f *fleet) OnClose(c gnet.Conn, err error) gnet.Action {
-	l := c.Context().(*link)
-	if f.leave && l.joined || l.gone {
+func (cp *connPool) OnClose(c gnet.Conn, err error) gnet.Action {
+	l := c.Context().(*userConn)
+	if cp.leave && l.joined || l.gone {
 		return gnet.None
 	}
-	if l.visit != nil {
-		f.comings.retry(l)
+	if l.attempt != nil {
+		cp.reconnector.retry(l)
 		return gnet.None
 	}
 	if !l.joined && l.tries > 0 {
-		l.person.Disconnected()
-		f.again <- l // The channel has space for all who are joining.
+		l.user.Disconnected()
+		cp.again <- l // The channel has space for all who are joining.
 		return gnet.None
 	}
-	if l.roams && l.joined {
-		f.move(l)
+	if l.failsOver && l.joined {
+		cp.failOver(l)
 		return gnet.None
 	}
 	if err == nil {
 		err = net.ErrClosed
 	}
-	return f.fail(exit.Errorf(exit.Server, "the connection of %s ended: %w", l.person.Name, err))
+	return cp.fail(exit.Errorf(exit.Server, "the connection of %s ended: %w", l.user.Name, err))
 }

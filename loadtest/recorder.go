@@ -26,9 +26,9 @@ type Recorder struct {
 	traffic     *traffic                  // nil while no fleet is followed
 	series      map[string]*result.Series // by name; a Label is added to that in allSeries
 	phases      []result.Phase            // the last one is open while its To is 0
-	first, last *machine.Census           // at the beginning, and when the load last said that it is done, while its server still ran
-	opened      *machine.Census           // when the measuring has begun; nil outside it
-	use         machine.Use               // while it measured
+	first, last *machine.Snapshot         // at the beginning, and when the load last said that it is done, while its server still ran
+	opened      *machine.Snapshot         // when the measuring has begun; nil outside it
+	use         machine.CPUUsage          // while it measured
 }
 
 const (
@@ -40,7 +40,7 @@ const (
 
 // Record begins to record. Finish must be called.
 func Record() *Recorder {
-	r := &Recorder{first: machine.TakeCensus()}
+	r := &Recorder{first: machine.TakeSnapshot()}
 	r.start(r.sampleTraffic, r.sampler(r.readKernel), r.sampler(readMetrics))
 	return r
 }
@@ -123,12 +123,12 @@ func (r *Recorder) begin(name string) {
 		r.phases[last].To = now
 	}
 	if r.opened != nil {
-		r.use.Add(r.opened, machine.TakeCensus(), r.pids())
+		r.use.Add(r.opened, machine.TakeSnapshot(), r.pids())
 	} else if name == "" && last >= 0 && r.phases[last].To == now {
-		r.last = machine.TakeCensus()
+		r.last = machine.TakeSnapshot()
 	}
 	if r.opened = nil; name == result.Measuring {
-		r.opened = machine.TakeCensus()
+		r.opened = machine.TakeSnapshot()
 	}
 	if name != "" && len(r.phases) < mostPoints {
 		r.phases, r.last = append(r.phases, result.Phase{Name: name, From: now}), nil
@@ -159,7 +159,7 @@ func (r *Recorder) Finish(report *Report) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !slices.ContainsFunc(r.phases, func(p result.Phase) bool { return p.Name == result.Measuring }) {
-		r.use.Add(r.first, cmp.Or(r.last, machine.TakeCensus()), r.pids())
+		r.use.Add(r.first, cmp.Or(r.last, machine.TakeSnapshot()), r.pids())
 	}
 	report.Began, report.Phases, report.Series = r.began.UTC().Truncate(time.Second), r.phases, series
 	report.around = append(summary(report.Record), r.use.Figures()...)

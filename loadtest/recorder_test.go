@@ -12,13 +12,13 @@ import (
 	"kith/loadtest/talk"
 )
 
-func TestCountersBecomeRatesAlsoAcrossAStallAndARestart(t *testing.T) {
+func TestRecorder_ComputesRatesAcrossStallAndRestart(t *testing.T) {
 	r := &Recorder{began: time.Now(), series: map[string]*result.Series{}, stop: func() {}}
 	r.phases = []result.Phase{{Name: result.Measuring, From: 1, To: 8}}
-	var now reading
-	sample := r.sampler(func(context.Context, []Server, bool) reading { return now })
+	var now metricSample
+	sample := r.sampler(func(context.Context, []Server, bool) metricSample { return now })
 	for _, c := range []struct{ second, fsyncs, millis float64 }{{0, 0, 0}, {1, 5, 500}, {2, 105, 600}, {5, 108, 3600}, {6, 10, 10}, {7, 10, 10}} {
-		now = reading{at: r.began.Add(time.Duration(c.second) * time.Second), counters: map[string]float64{"fsync_rate": c.fsyncs, "fsync_time": c.millis}}
+		now = metricSample{at: r.began.Add(time.Duration(c.second) * time.Second), counters: map[string]float64{"fsync_rate": c.fsyncs, "fsync_time": c.millis}}
 		sample(t.Context())
 	}
 	report := &Report{}
@@ -32,12 +32,12 @@ func TestCountersBecomeRatesAlsoAcrossAStallAndARestart(t *testing.T) {
 	}
 }
 
-func TestEachSecondHasOnlyItsOwnMessages(t *testing.T) {
+func TestRecorder_CountsMessagesPerSecond(t *testing.T) {
 	r := &Recorder{began: time.Now(), series: map[string]*result.Series{}}
-	l, seen := &load{rules: &talk.Rules{Times: talk.NewTimes()}}, &traffic{}
+	l, seen := &load{rules: &simclient.Config{Times: simclient.NewTimes()}}, &traffic{}
 	for _, micros := range []int64{2000, 0, 1000} {
 		if micros > 0 {
-			talk.Record(l.rules.Times.Lately, micros*1000)
+			simclient.Record(l.rules.Times.Lately, micros*1000)
 		}
 		l.rules.Times.Take() // A mark of the load takes nothing from the series.
 		seen.at = time.Now().Add(-sampleEvery)
@@ -48,14 +48,14 @@ func TestEachSecondHasOnlyItsOwnMessages(t *testing.T) {
 	}
 }
 
-func TestARunThatFailedKeepsOnlyItsCounts(t *testing.T) {
-	r, err := Direct(t.Context(), newFake(codecs["protobuf"]).listen(t), plan(2))
+func TestRecorder_FailedRunKeepsOnlyCounts(t *testing.T) {
+	r, err := Direct(t.Context(), newFakeServer(codecs["protobuf"]).listen(t), plan(2))
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.Lost = 1
 	r.More.Row("more", result.Gain("speed", "", 1, result.PerSecond))
-	r, _ = Judge(t.Context(), r, errors.New("one is lost"), nil)
+	r, _ = Evaluate(t.Context(), r, errors.New("one is lost"), nil)
 	var text strings.Builder
 	if err := errors.Join(r.WriteJSON(&text), r.WriteTable(&text, false)); err != nil {
 		t.Fatal(err)
@@ -67,7 +67,7 @@ func TestARunThatFailedKeepsOnlyItsCounts(t *testing.T) {
 	}
 }
 
-func TestTheSecondsOfSeveralProcessesAreJoined(t *testing.T) {
+func TestRecorder_MergesSeriesOfProcesses(t *testing.T) {
 	r := &Recorder{}
 	r.start()
 	r.join(r.began.Add(10*time.Second), [][]result.Series{

@@ -39,7 +39,7 @@ type Report struct {
 
 	Schedule *ScheduleReport `json:"schedule,omitempty"` // only of an open loop
 
-	Moves *Moves `json:"moves,omitempty"` // only in a cluster, where CPU and memory are those of all nodes together
+	Moves *FailoverCounts `json:"moves,omitempty"` // only in a cluster, where CPU and memory are those of all nodes together
 
 	Details Details `json:"details,omitempty"` // of a load that is not about messages; it has of the above at most the memory
 
@@ -102,7 +102,7 @@ func (p Plan) Report(ctx context.Context, s *Server, details Details) (r *Report
 }
 
 // newReport calculates the results between two marks.
-func newReport(p Plan, before, after mark) *Report {
+func newReport(p Plan, before, after snapshot) *Report {
 	r := &Report{Parameters: p.parameters()}
 	if rss := after.usage.RSS; rss > 0 {
 		r.RSS = &rss
@@ -159,8 +159,8 @@ func (r *Report) Count(c oracle.Counts) {
 	r.unknown += c.Unknown
 }
 
-// moved adds what is known of a cluster. A node that has ended connections may have begun to count its usage anew.
-func (r *Report) moved(nodes int, m Moves) {
+// addFailovers adds what is known of a cluster. A node that has ended connections may have begun to count its usage anew.
+func (r *Report) addFailovers(nodes int, m FailoverCounts) {
 	if r.Parameters.Nodes, r.Moves = nodes, &m; m.Ended > 0 {
 		r.CPUPerMessage, r.CPUPerDelivery, r.Fsyncs = nil, nil, nil
 		r.Warnings = append(r.Warnings, "A node has died or has ended connections. Its people went on at the others, and what a message costs is not known.")

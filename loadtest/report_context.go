@@ -21,14 +21,14 @@ func (r *Report) Fail(why error) {
 // Failure returns the result of a plan that has ended without a report. It has none of a report's keys: a "lost" of 0 would mislead.
 func (p Plan) Failure(why error, flags []result.Setting) *result.Result {
 	r := &Report{Parameters: p.parameters()}
-	r.State(flags, "")
+	r.AddContext(flags, "")
 	r.Fail(why)
 	return r.Result()
 }
 
-// State adds what somebody needs to repeat the run: its parameters, then those flags that are none of them, the versions and the machine.
+// AddContext adds what somebody needs to repeat the run: its parameters, then those flags that are none of them, the versions and the machine.
 // store is a folder on the disk of the server's store, or empty if that is not known or there is none.
-func (r *Report) State(flags []result.Setting, store string) {
+func (r *Report) AddContext(flags []result.Setting, store string) {
 	r.Settings = slices.Concat(r.Parameters.settings(), r.Settings)
 	for _, f := range flags {
 		if !slices.ContainsFunc(r.Settings, func(s result.Setting) bool { return s.Name == f.Name }) {

@@ -34,8 +34,8 @@ const (
 	catchUp = 10 * time.Second
 )
 
-// A beat is something that is due at even intervals.
-type beat struct {
+// A periodicTask is something that is due at even intervals.
+type periodicTask struct {
 	rate float64         // a second
 	do   func(due int64) // runs on the event loop
 	done int64
@@ -43,12 +43,12 @@ type beat struct {
 
 // A schedule is the open loop: it does what is due, whatever the server does.
 type schedule struct {
-	fleet  *fleet
+	pool   *connPool
 	cancel context.CancelFunc
 	pacing sync.WaitGroup
 
 	// These are used only on the event loop.
-	beats []beat
+	tasks []periodicTask
 	begun int64
 	late  *hdrhistogram.Histogram // of the load itself, in µs
 }
@@ -81,32 +81,32 @@ func (s *ScheduleReport) err() error {
 	return exit.Errorf(exit.Missed, "the server is too slow for this rate: %d messages that were due never got one of the places of --inflight", s.Unsent)
 }
 
-// writing returns the beat of messages from some people. They take turns, in an order in which neighbours do not follow each other.
-func (l *load) writing(rate float64, senders []*talk.Person) beat {
+// sendTask returns the beat of messages from some people. They take turns, in an order in which neighbours do not follow each other.
+func (l *load) sendTask(rate float64, senders []*simclient.User) periodicTask {
 	order, n := rand.New(rand.NewPCG(1, 1)).Perm(len(senders)), 0
-	return beat{rate: rate, do: func(due int64) {
+	return periodicTask{rate: rate, do: func(due int64) {
 		l.write(senders[order[n%len(order)]], due)
 		n++
 	}}
 }
 
 // write makes a message of a person due.
-func (l *load) write(p *talk.Person, due int64) {
+func (l *load) write(p *simclient.User, due int64) {
 	p.Due(due)
 	if err := p.Conversation().Send(); err != nil {
-		l.fleet.fail(err)
+		l.pool.fail(err)
 	}
 }
 
 // beginSchedule starts the load's beats. Without any, all senders write at the plan's rate. stop must be called.
 func (l *load) beginSchedule(ctx context.Context) *schedule {
-	s := &schedule{fleet: l.fleet, beats: l.beats, begun: l.fleet.now(), late: talk.NewHistogram()}
-	if s.beats == nil {
-		var senders []*talk.Person
+	s := &schedule{pool: l.pool, tasks: l.tasks, begun: l.pool.now(), late: simclient.NewHistogram()}
+	if s.tasks == nil {
+		var senders []*simclient.User
 		for _, c := range l.all {
 			senders = append(senders, c.Senders()...)
 		}
-		s.beats = []beat{l.writing(float64(l.plan.Rate), senders)}
+		s.tasks = []periodicTask{l.sendTask(float64(l.plan.Rate), senders)}
 	}
 	ctx, s.cancel = context.WithCancel(ctx)
 	s.pacing.Go(func() { s.pace(ctx) }) // It ends with stop.
@@ -115,42 +115,42 @@ func (l *load) beginSchedule(ctx context.Context) *schedule {
 
 func (s *schedule) pace(ctx context.Context) {
 	var next int64
-	turn := func() { next = s.turn() }
+	turn := func() { next = s.runDue() }
 	for ctx.Err() == nil {
-		if err := s.fleet.do(ctx, turn); err != nil {
+		if err := s.pool.do(ctx, turn); err != nil {
 			if !errors.Is(err, context.Cause(ctx)) {
-				s.fleet.fail(err) // do has taken it from those who wait for it.
+				s.pool.fail(err) // do has taken it from those who wait for it.
 			}
 			return
 		}
-		if wait := time.Duration(next - s.fleet.now()); wait > -shortestNap {
-			nap(min(max(wait, shortestNap), longestNap))
+		if wait := time.Duration(next - s.pool.now()); wait > -shortestNap {
+			preciseSleep(min(max(wait, shortestNap), longestNap))
 		}
 	}
 }
 
-// nap sleeps in the kernel. time.Sleep is up to a millisecond late, which would be in every latency.
-func nap(d time.Duration) {
+// preciseSleep sleeps in the kernel. time.Sleep is up to a millisecond late, which would be in every latency.
+func preciseSleep(d time.Duration) {
 	limit := unix.NsecToTimeval(int64(d))
 	_, _ = unix.Select(0, nil, nil, nil, &limit) // A signal only ends it early.
 }
 
-// turn does what is due, and returns when the next thing is.
-func (s *schedule) turn() (next int64) {
+// runDue does what is due, and returns when the next thing is.
+func (s *schedule) runDue() (next int64) {
 	next = math.MaxInt64
-	begun := s.fleet.now()
-	for i := range s.beats {
-		b := &s.beats[i]
+	begun := s.pool.now()
+	for i := range s.tasks {
+		b := &s.tasks[i]
 		if b.rate <= 0 {
 			continue
 		}
 		for n := 0; n < maxTurn && s.due(b) <= begun; n++ {
-			late := time.Duration(s.fleet.now() - s.due(b))
+			late := time.Duration(s.pool.now() - s.due(b))
 			if late > hopeless {
-				s.fleet.fail(exit.Errorf(exit.Process, "the load process is more than %v behind its schedule, so it cannot measure the server: lower the rate, or give it more processor time", hopeless))
+				s.pool.fail(exit.Errorf(exit.Process, "the load process is more than %v behind its schedule, so it cannot measure the server: lower the rate, or give it more processor time", hopeless))
 				return next
 			}
-			talk.Record(s.late, int64(late))
+			simclient.Record(s.late, int64(late))
 			b.do(s.due(b))
 			b.done++
 		}
@@ -159,7 +159,7 @@ func (s *schedule) turn() (next int64) {
 	return next
 }
 
-func (s *schedule) due(b *beat) int64 {
+func (s *schedule) due(b *periodicTask) int64 {
 	return s.begun + int64(float64(b.done)/b.rate*float64(time.Second))
 }
 
@@ -170,21 +170,21 @@ func (s *schedule) stop() {
 
 // endSchedule stops the schedule, and waits for all that was due. Its latencies are added to the last mark: otherwise a stall
 // at the end would not be seen.
-func (l *load) endSchedule(ctx context.Context, s *schedule, last *mark) error {
+func (l *load) endSchedule(ctx context.Context, s *schedule, last *snapshot) error {
 	s.stop()
 	l.plan.Progress.Clear()
-	if err := l.fleet.do(ctx, func() { s.turn() }); err != nil { // For what has become due since the last one.
+	if err := l.pool.do(ctx, func() { s.runDue() }); err != nil { // For what has become due since the last one.
 		return err
 	}
-	if err := l.society.gather(ctx); err != nil {
+	if err := l.population.awaitScheduled(ctx); err != nil {
 		return err
 	}
-	people, r := l.people(), &ScheduleReport{}
-	patience := catchUp
+	people, r := l.users(), &ScheduleReport{}
+	timeout := catchUp
 	if l.plan.Hasty {
-		patience = time.Second
+		timeout = time.Second
 	}
-	if _, err := l.await(ctx, patience, func() bool {
+	if _, err := l.await(ctx, timeout, func() bool {
 		for _, p := range people {
 			if p.Backlog() > 0 {
 				return false
@@ -194,7 +194,7 @@ func (l *load) endSchedule(ctx context.Context, s *schedule, last *mark) error {
 	}); err != nil {
 		return err
 	}
-	if err := l.fleet.do(ctx, func() {
+	if err := l.pool.do(ctx, func() {
 		for _, p := range people {
 			r.Unsent += p.GiveUp()
 		}
@@ -205,7 +205,7 @@ func (l *load) endSchedule(ctx context.Context, s *schedule, last *mark) error {
 		return fmt.Errorf("wait for the last messages: %w", err)
 	}
 	last.schedule = r
-	return l.fleet.do(ctx, func() {
+	return l.pool.do(ctx, func() {
 		rest := l.rules.Times.Take()
 		last.times.Acked.Merge(rest.Acked)
 		last.times.Delivered.Merge(rest.Delivered)

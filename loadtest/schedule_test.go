@@ -13,7 +13,7 @@ import (
 
 // stalling returns a server that does nothing for a time at the nth publication to somebody. It holds its lock meanwhile.
 func stalling(t *testing.T, at int, d time.Duration) *Server {
-	s, once := newFake(codecs["protobuf"]), sync.Once{}
+	s, once := newFakeServer(codecs["protobuf"]), sync.Once{}
 	s.tamper = func(_ string, n int, frame []byte) [][]byte {
 		if n == at {
 			once.Do(func() { time.Sleep(d) })
@@ -24,7 +24,7 @@ func stalling(t *testing.T, at int, d time.Duration) *Server {
 }
 
 // The closed loop has two messages in flight during the stall. The open one has all that are due.
-func TestOnlyTheOpenLoopShowsAStall(t *testing.T) {
+func TestOpenLoop_RevealsStall(t *testing.T) {
 	const stall = 400 * time.Millisecond
 	p := plan(2)
 	p.InFlight, p.Duration, p.Rate = 1, stall+stall/2, 1000
@@ -50,7 +50,7 @@ func TestOnlyTheOpenLoopShowsAStall(t *testing.T) {
 	}
 }
 
-func TestAStallAfterWhichNothingIsMeasuredIsSeen(t *testing.T) {
+func TestOpenLoop_RevealsFinalStall(t *testing.T) {
 	p := plan(2)
 	p.Rate = 1000
 	r, err := Direct(t.Context(), stalling(t, 0, 300*time.Millisecond), p)
@@ -59,8 +59,8 @@ func TestAStallAfterWhichNothingIsMeasuredIsSeen(t *testing.T) {
 	}
 }
 
-func TestTheOpenLoopCountsDuplicates(t *testing.T) {
-	s := newFake(codecs["protobuf"])
+func TestOpenLoop_CountsDuplicates(t *testing.T) {
+	s := newFakeServer(codecs["protobuf"])
 	s.tamper = func(_ string, n int, frame []byte) [][]byte {
 		if n == 0 {
 			return [][]byte{frame, frame}
@@ -74,14 +74,14 @@ func TestTheOpenLoopCountsDuplicates(t *testing.T) {
 	}
 }
 
-func TestALoadThatIsLateSaysSo(t *testing.T) {
+func TestOpenLoop_ReportsLateness(t *testing.T) {
 	p := plan(2)
 	p.Rate = 1000
-	l, err := newDirect(newFake(codecs["protobuf"]).listen(t), p)
+	l, err := newDirect(newFakeServer(codecs["protobuf"]).listen(t), p)
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.beats = []beat{l.writing(1000, l.people()), {rate: 10, do: func(int64) { time.Sleep(3 * punctual) }}}
+	l.tasks = []periodicTask{l.sendTask(1000, l.users()), {rate: 10, do: func(int64) { time.Sleep(3 * punctual) }}}
 	l.plan.Duration = 25 * punctual
 	r, err := l.run(t.Context())
 	if err != nil {
@@ -92,9 +92,9 @@ func TestALoadThatIsLateSaysSo(t *testing.T) {
 	}
 }
 
-func TestMessagesThatCouldNotBeSentCountAsSlow(t *testing.T) {
-	rules := &talk.Rules{Codec: codecs["raw"], Senders: 1, Open: true, Seal: oracle.NewSeal(), Times: talk.NewTimes(), Now: func() int64 { return 3e9 }}
-	p := talk.NewConversation(rules, 0, []string{"ann"}).People[0]
+func TestOpenLoop_CountsUnsentAsSlow(t *testing.T) {
+	rules := &simclient.Config{Codec: codecs["raw"], Senders: 1, Open: true, Signer: oracle.NewSigner(), Times: simclient.NewTimes(), Now: func() int64 { return 3e9 }}
+	p := simclient.NewConversation(rules, 0, []string{"ann"}).Users[0]
 	p.Due(1e9)
 	r := &ScheduleReport{Unsent: p.GiveUp()}
 	if got := rules.Times.Delivered.Max(); got < 2e6 || exit.Of(r.err()) != exit.Missed {

@@ -49,16 +49,16 @@ const (
 	metricConnections  = "kith_gateway_connections"
 )
 
-// A reading is some values at one moment, by the names of their series. Counters are what has added up since a process began.
-type reading struct {
+// A metricSample is some values at one moment, by the names of their series. Counters are what has added up since a process began.
+type metricSample struct {
 	at               time.Time
-	levels, counters map[string]float64
+	gauges, counters map[string]float64
 }
 
 // sampler returns a function that takes a reading, and adds its levels and the growth of its counters each second. A reading may fail,
 // and a counter may fall after a restart: then there is no point.
-func (r *Recorder) sampler(read func(context.Context, []Server, bool) reading) func(context.Context) {
-	var before reading
+func (r *Recorder) sampler(read func(context.Context, []Server, bool) metricSample) func(context.Context) {
+	var before metricSample
 	return func(ctx context.Context) {
 		r.mu.Lock()
 		nodes, scrapes := r.nodes, r.scrapes
@@ -68,7 +68,7 @@ func (r *Recorder) sampler(read func(context.Context, []Server, bool) reading) f
 		if seconds < sampleEvery.Seconds()/2 { // A tick that has waited for a slow reading.
 			return
 		}
-		for name, level := range now.levels {
+		for name, level := range now.gauges {
 			r.add(name, now.at, level)
 		}
 		for name, count := range now.counters {
@@ -87,8 +87,8 @@ func (r *Recorder) sampler(read func(context.Context, []Server, bool) reading) f
 }
 
 // readKernel reads what costs the server nothing.
-func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) reading {
-	now := reading{time.Now(), map[string]float64{}, map[string]float64{}}
+func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) metricSample {
+	now := metricSample{time.Now(), map[string]float64{}, map[string]float64{}}
 	if t, err := machine.ReadTimes(); err == nil {
 		now.counters["machine_cores"] = float64(t.Cores)*t.At.Sub(r.began).Seconds() - t.Idle - t.Stolen
 	}
@@ -98,7 +98,7 @@ func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) reading
 	}
 	now.counters["load_cores"] = own.CPU.Seconds()
 	if nodes == nil {
-		now.levels["own_memory"] = float64(own.RSS)
+		now.gauges["own_memory"] = float64(own.RSS)
 	}
 	var sum Usage
 	for _, n := range nodes {
@@ -112,28 +112,28 @@ func (r *Recorder) readKernel(_ context.Context, nodes []Server, _ bool) reading
 		sum.CPU, sum.RSS = sum.CPU+u.CPU, sum.RSS+u.RSS
 	}
 	if sum.RSS > 0 {
-		now.counters["server_cores"], now.levels["memory"] = sum.CPU.Seconds(), float64(sum.RSS)
+		now.counters["server_cores"], now.gauges["memory"] = sum.CPU.Seconds(), float64(sum.RSS)
 	}
 	return now
 }
 
 // readMetrics asks all nodes, and adds up what they say.
-func readMetrics(ctx context.Context, nodes []Server, scrapes bool) reading {
+func readMetrics(ctx context.Context, nodes []Server, scrapes bool) metricSample {
 	sum := map[string]float64{}
 	for _, n := range nodes {
 		if n.Internal == "" || !scrapes {
-			return reading{at: time.Now()}
+			return metricSample{at: time.Now()}
 		}
 		values, err := n.someMetrics(ctx, briefMetrics, 0, metricCPU, metricRSS, metricHeap, metricGCs, metricGCSeconds, metricFsyncs, metricFsyncSeconds,
 			metricCalls, metricTells, metricConnections)
 		if err != nil {
-			return reading{at: time.Now()}
+			return metricSample{at: time.Now()}
 		}
 		for name, v := range values {
 			sum[name] += v
 		}
 	}
-	now := reading{time.Now(), map[string]float64{}, map[string]float64{}}
+	now := metricSample{time.Now(), map[string]float64{}, map[string]float64{}}
 	take := func(into map[string]float64, series, metric string, factor float64) {
 		if v, ok := sum[metric]; ok {
 			into[series] = v * factor
@@ -141,16 +141,16 @@ func readMetrics(ctx context.Context, nodes []Server, scrapes bool) reading {
 	}
 	if slices.ContainsFunc(nodes, func(n Server) bool { return n.PID == 0 }) {
 		take(now.counters, "server_cores", metricCPU, 1)
-		take(now.levels, "memory", metricRSS, 1)
+		take(now.gauges, "memory", metricRSS, 1)
 	}
 	take(now.counters, "gc_rate", metricGCs, 1)
 	take(now.counters, "gc_pause", metricGCSeconds, 1e3)
 	take(now.counters, "fsync_rate", metricFsyncs, 1)
 	take(now.counters, "fsync_time", metricFsyncSeconds, 1e3)
-	take(now.levels, "heap", metricHeap, 1)
-	take(now.levels, "calls_waiting", metricCalls, 1)
-	take(now.levels, "tells_waiting", metricTells, 1)
-	take(now.levels, "connections", metricConnections, 1)
+	take(now.gauges, "heap", metricHeap, 1)
+	take(now.gauges, "calls_waiting", metricCalls, 1)
+	take(now.gauges, "tells_waiting", metricTells, 1)
+	take(now.gauges, "connections", metricConnections, 1)
 	return now
 }
 
@@ -170,7 +170,7 @@ func (r *Recorder) follow(l *load) {
 		return
 	}
 	t := &traffic{load: l, at: time.Now()}
-	l.fleet.closing = func() {
+	l.pool.closing = func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.load = nil
@@ -191,7 +191,7 @@ func (r *Recorder) sampleTraffic(ctx context.Context) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if l := t.load; l != nil {
-		_ = l.fleet.loop.Execute(ctx, gnet.RunnableFunc(func(context.Context) error { // If it fails, the load does too.
+		_ = l.pool.loop.Execute(ctx, gnet.RunnableFunc(func(context.Context) error { // If it fails, the load does too.
 			t.sample(r, l)
 			return nil
 		}))

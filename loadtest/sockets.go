@@ -23,9 +23,9 @@ const (
 	metricSessions = "kith_gateway_sessions"
 )
 
-// A holding is the state of a server and its machine while sockets are held.
-type holding struct {
-	mark
+// A socketSnapshot is the state of a server and its machine while sockets are held.
+type socketSnapshot struct {
+	snapshot
 	sockets int
 }
 
@@ -41,7 +41,7 @@ func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, erro
 	p.Size, p.InFlight = oracle.MinTextBytes, 1
 	defer p.Progress.Clear()
 	if s.Restart != nil && s.Others == nil {
-		if err := all.introduce(ctx, s, p); err != nil {
+		if err := all.registerUsers(ctx, s, p); err != nil {
 			return nil, err
 		}
 	}
@@ -54,10 +54,10 @@ func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, erro
 	if err != nil {
 		return nil, err
 	}
-	if err := c.tell(ctx, order{Probe: true}); err != nil {
+	if err := c.broadcast(ctx, command{Probe: true}); err != nil {
 		return nil, err
 	}
-	if err := c.conclude(ctx, r); err != nil {
+	if err := c.collectVerdict(ctx, r); err != nil {
 		return r, err
 	}
 	r.Checked = append(r.Checked, fmt.Sprintf("No connection ended. In the end %d of them, from the oldest to the newest, each sent and got a message.", r.Delivered))
@@ -67,8 +67,8 @@ func (all Processes) Hold(ctx context.Context, s *Server, p Plan) (*Report, erro
 	return r, err
 }
 
-// introduce connects all users once, disconnects them and restarts the server.
-func (all Processes) introduce(ctx context.Context, s *Server, p Plan) error {
+// registerUsers connects all users once, disconnects them and restarts the server.
+func (all Processes) registerUsers(ctx context.Context, s *Server, p Plan) error {
 	c, err := all.start(ctx, s, p, []*Server{s})
 	if err != nil {
 		return err
@@ -82,18 +82,18 @@ func (all Processes) introduce(ctx context.Context, s *Server, p Plan) error {
 
 // connect has each process connect its users with numbers in a range, as far as it has them. It returns how many are then connected in all.
 // They take turns: many processes at once would be a storm, which is another load.
-func (c *crew) connect(ctx context.Context, what string, from, to int) (connected int, err error) {
-	total, n := c.plan.Connections, c.Size()
+func (l *leader) connect(ctx context.Context, what string, from, to int) (connected int, err error) {
+	total, n := l.plan.Connections, l.Size()
 	has := func(i, upTo int) int { return min(upTo, part(total, i+1, n)-part(total, i, n)) }
 	for i := range n {
 		connected += has(i, from)
 	}
-	shown := c.plan.Progress.Stage(what, total)
+	shown := l.plan.Progress.Stage(what, total)
 	for ; from < to && connected < total; from += connectedAtOnce {
 		for turn := range n {
-			orders := make([]order, n)
+			orders := make([]command, n)
 			orders[turn].Connect = has(turn, min(to, from+connectedAtOnce)) - has(turn, from)
-			if _, err := c.ask(ctx, func(i int) order { return orders[i] }); err != nil {
+			if _, err := l.ask(ctx, func(i int) command { return orders[i] }); err != nil {
 				return 0, err
 			}
 			connected += orders[turn].Connect
@@ -104,61 +104,61 @@ func (c *crew) connect(ctx context.Context, what string, from, to int) (connecte
 }
 
 // hold connects all users and measures.
-func (c *crew) hold(ctx context.Context) (*Report, error) {
-	first := c.plan.Connections / c.Size() / firstPart
-	few, err := c.gather(ctx, 0, first)
+func (l *leader) hold(ctx context.Context) (*Report, error) {
+	first := l.plan.Connections / l.Size() / firstPart
+	few, err := l.connectAndMeasure(ctx, 0, first)
 	if err != nil {
 		return nil, err
 	}
-	all, err := c.gather(ctx, first, math.MaxInt)
+	all, err := l.connectAndMeasure(ctx, first, math.MaxInt)
 	if err != nil {
 		return nil, err
 	}
-	later, err := c.stay(ctx, result.Measuring, c.plan.Duration)
+	later, err := l.stay(ctx, result.Measuring, l.plan.Duration)
 	if err != nil {
 		return nil, err
 	}
-	c.plan.Progress.Clear()
-	r := newReport(c.plan, few.mark, all.mark)
-	if err := c.countSessions(ctx, r); err != nil {
+	l.plan.Progress.Clear()
+	r := newReport(l.plan, few.snapshot, all.snapshot)
+	if err := l.countSessions(ctx, r); err != nil {
 		return nil, err
 	}
-	r.More.Row("load processes", result.Count("processes", "", c.Size()))
+	r.More.Row("load processes", result.Count("processes", "", l.Size()))
 	kernel := math.NaN()
-	if c.server.PID != 0 {
+	if l.server.PID != 0 {
 		kernel = machine.SocketBytes()
 	}
-	r.held(few, all, later, len(c.server.nodes()), kernel)
+	r.addSocketCosts(few, all, later, len(l.server.nodes()), kernel)
 	return r, nil
 }
 
-// gather connects users, waits until the server is idle, and measures.
-func (c *crew) gather(ctx context.Context, from, to int) (h holding, err error) {
-	if h.sockets, err = c.connect(ctx, "connecting", from, to); err == nil {
-		h.mark, err = c.stay(ctx, "waiting", c.plan.Warmup)
+// connectAndMeasure connects users, waits until the server is idle, and measures.
+func (l *leader) connectAndMeasure(ctx context.Context, from, to int) (h socketSnapshot, err error) {
+	if h.sockets, err = l.connect(ctx, "connecting", from, to); err == nil {
+		h.snapshot, err = l.stay(ctx, "waiting", l.plan.Warmup)
 	}
 	return h, err
 }
 
 // stay keeps the connections for a while, and returns the server's usage.
-func (c *crew) stay(ctx context.Context, what string, d time.Duration) (mark, error) {
-	shown := c.plan.Progress.Running(what, d, nil)
+func (l *leader) stay(ctx context.Context, what string, d time.Duration) (snapshot, error) {
+	shown := l.plan.Progress.Running(what, d, nil)
 	for end := time.Now().Add(d); time.Now().Before(end); shown() {
-		if err := c.tell(ctx, order{Wait: min(time.Second, time.Until(end))}); err != nil {
-			return mark{}, err
+		if err := l.broadcast(ctx, command{Wait: min(time.Second, time.Until(end))}); err != nil {
+			return snapshot{}, err
 		}
 	}
-	return c.markAt(ctx, what, time.Time{})
+	return l.snapshotAt(ctx, what, time.Time{})
 }
 
 // countSessions adds what the nodes themselves say that they hold.
-func (c *crew) countSessions(ctx context.Context, r *Report) error {
-	r.More.Row("sockets", result.Gain("sockets", "signed in", float64(c.plan.Connections), result.Things).OnTop("sockets"))
-	if c.server.Internal == "" {
+func (l *leader) countSessions(ctx context.Context, r *Report) error {
+	r.More.Row("sockets", result.Gain("sockets", "signed in", float64(l.plan.Connections), result.Things).AsHeadline("sockets"))
+	if l.server.Internal == "" {
 		return nil
 	}
 	sum, fewest, most := 0.0, math.Inf(1), 0.0
-	for _, node := range c.server.nodes() {
+	for _, node := range l.server.nodes() {
 		values, err := node.metrics(ctx, 0, metricSessions)
 		if err != nil {
 			return exit.With(exit.Server, err)
@@ -167,15 +167,15 @@ func (c *crew) countSessions(ctx context.Context, r *Report) error {
 		sum, fewest, most = sum+n, min(fewest, n), max(most, n)
 	}
 	r.More.Row("sockets", result.Fact("sessions", "by the server's count", sum, result.Things))
-	if c.server.Others != nil {
-		r.Parameters.Nodes = len(c.server.nodes())
+	if l.server.Others != nil {
+		r.Parameters.Nodes = len(l.server.nodes())
 		r.More.Row("on each node", result.Fact("fewest_sessions", "from", fewest, result.Things), result.Fact("most_sessions", "to", most, result.Things))
 	}
 	return nil
 }
 
-// held adds the cost of a socket, and computes that of a million on as many nodes. kernel is its bytes for one, or NaN.
-func (r *Report) held(few, all holding, later mark, nodes int, kernel float64) {
+// addSocketCosts adds the cost of a socket, and computes that of a million on as many nodes. kernel is its bytes for one, or NaN.
+func (r *Report) addSocketCosts(few, all socketSnapshot, later snapshot, nodes int, kernel float64) {
 	if all.usage.RSS == 0 {
 		return
 	}
@@ -184,7 +184,7 @@ func (r *Report) held(few, all holding, later mark, nodes int, kernel float64) {
 	login := Micros(all.usage.CPU-few.usage.CPU) / more
 	r.BytesPerConnection, r.CPUPerLogin = &each, &login
 	cores := (later.usage.CPU - all.usage.CPU).Seconds() / later.at.Sub(all.at).Seconds()
-	r.More.Row("a silent socket", result.Cost("kernel_memory_per_connection", "the kernel's memory", kernel, result.Bytes).OnTop("kernel memory per socket"))
+	r.More.Row("a silent socket", result.Cost("kernel_memory_per_connection", "the kernel's memory", kernel, result.Bytes).AsHeadline("kernel memory per socket"))
 	r.More.Row("all of them", result.Cost("silent_cpu", "server CPU", cores, result.Cores))
 	if all.sockets < fewestToCompute*nodes || each <= 0 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("The memory of a socket is uncertain, so that of a million is not computed. It needs %d on each node, and a warm-up.", fewestToCompute))
@@ -196,7 +196,7 @@ func (r *Report) held(few, all holding, later mark, nodes int, kernel float64) {
 	server := float64(all.usage.RSS) + lacking*each
 	const row = "a million, computed"
 	r.More.Row(row, result.Cost("million_server_memory", "server", server, result.Bytes), result.Cost("million_kernel_memory", "kernel", million*kernel, result.Bytes),
-		result.Cost("million_memory", "together", server+million*kernel, result.Bytes).OnTop("memory for a million, computed"),
+		result.Cost("million_memory", "together", server+million*kernel, result.Bytes).AsHeadline("memory for a million, computed"),
 		result.Cost("million_cpu", "CPU at most", cores*million/float64(all.sockets), result.Cores),
 		result.Fact("million_sockets_per_node", "sockets per process", math.Ceil(million/float64(nodes)), result.Things))
 }

@@ -26,22 +26,22 @@ func Storm(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if p.Users < 1 || p.Bystanders < 2 || p.Bystanders%2 != 0 {
 		return nil, exit.Errorf(exit.Usage, "a storm needs at least one user, and an even number of bystanders, at least 2")
 	}
-	c, err := newSociety(s, p, StormConnections(p))
+	c, err := newPopulation(s, p, StormConnections(p))
 	if err != nil {
 		return nil, err
 	}
-	var writers, bystanders []*talk.Person
+	var writers, bystanders []*simclient.User
 	next := p.Users
 	for members := range slices.Chunk(span(0, p.Users), stormGroup) {
-		group := c.meet(append([]int{next}, members...), func(r *talk.Rules) { r.Senders, r.Times = 1, nil })
-		writers, next = append(writers, group.People[0]), next+1
+		group := c.addConversation(append([]int{next}, members...), func(r *simclient.Config) { r.Senders, r.Times = 1, nil })
+		writers, next = append(writers, group.Users[0]), next+1
 	}
 	for ; next < len(c.hosts); next += 2 {
-		bystanders = append(bystanders, c.meet(span(next, next+2), nil).People...)
+		bystanders = append(bystanders, c.addConversation(span(next, next+2), nil).Users...)
 	}
-	c.beats = []beat{c.writing(float64(p.Rate)/2, writers), c.writing(float64(p.Rate)/2, bystanders)}
-	w := &storm{society: c}
-	c.during = w.blow
+	c.tasks = []periodicTask{c.sendTask(float64(p.Rate)/2, writers), c.sendTask(float64(p.Rate)/2, bystanders)}
+	w := &storm{population: c}
+	c.during = w.disconnectAll
 	r, err := c.run(ctx)
 	if r != nil {
 		w.addTo(r)
@@ -51,17 +51,17 @@ func Storm(ctx context.Context, s *Server, p Plan) (*Report, error) {
 
 // A storm is a society whose first people are cut off.
 type storm struct {
-	*society
+	*population
 	missed int64 // deliveries that were owed when they came back
 }
 
-// blow cuts people off, and returns when all are back.
-func (w *storm) blow(ctx context.Context) error {
+// disconnectAll cuts people off, and returns when all are back.
+func (w *storm) disconnectAll(ctx context.Context) error {
 	// In parts, so that the load reads for the bystanders in between.
 	for some := range slices.Chunk(w.hosts[:w.plan.Users], maxJoining) {
-		if err := w.fleet.do(ctx, func() {
+		if err := w.pool.do(ctx, func() {
 			for _, p := range some {
-				w.fleet.comings.leave(p)
+				w.pool.reconnector.leave(p)
 			}
 			w.away = append(w.away, some...)
 		}); err != nil {
@@ -72,12 +72,12 @@ func (w *storm) blow(ctx context.Context) error {
 	if err := w.wait(ctx, w.plan.Away, progress.Running("cut off", w.plan.Away, &w.through)); err != nil {
 		return err
 	}
-	if err := w.fleet.do(ctx, func() {
+	if err := w.pool.do(ctx, func() {
 		for _, p := range w.away {
-			_, high := p.Conversation().Account.Span()
+			_, high := p.Conversation().Checker.Span()
 			w.missed += int64(high - min(high, p.Seq()))
 		}
-		w.recall()
+		w.reconnectAll()
 	}); err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (w *storm) addTo(r *Report) {
 			r.Latencies[i].Row = "bystanders: " + l.Row
 		case "back_":
 			all := result.Cost("all_back", "all back and recovered after", l.Histogram.Millis(100)/1e3, result.Seconds)
-			r.More.Row("storm", all.WithGoal(stormGoalSeconds).OnTop("all back and recovered"), result.Count("missed", "messages that waited for them", w.missed))
+			r.More.Row("storm", all.WithGoal(stormGoalSeconds).AsHeadline("all back and recovered"), result.Count("missed", "messages that waited for them", w.missed))
 		}
 	}
 	r.CPUPerMessage, r.CPUPerDelivery = nil, nil // Most of it was for logins.

@@ -11,15 +11,15 @@ import (
 	"kith/loadtest/talk"
 )
 
-// Judge says how a run has ended, from its report and its error. The error that it returns has the exit code. A report keeps its figures only
+// Evaluate says how a run has ended, from its report and its error. The error that it returns has the exit code. A report keeps its figures only
 // if the run was sound, which a slow one is. After a fault of the server it keeps the counts that show it. Otherwise there is none.
-func Judge(ctx context.Context, r *Report, err error, objective slo.Objective) (*Report, error) {
+func Evaluate(ctx context.Context, r *Report, err error, objective slo.Objective) (*Report, error) {
 	switch code := exit.Of(err); {
 	case err != nil && ctx.Err() != nil:
 		return nil, exit.Errorf(exit.Stopped, "the load was interrupted, so it has no result")
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, syscall.EADDRNOTAVAIL):
 		return nil, exit.Errorf(exit.Machine, "this machine has too few file descriptors or local ports for this load: %w", err)
-	case code == exit.Wrong && errors.Is(err, talk.ErrRefused):
+	case code == exit.Wrong && errors.Is(err, simclient.ErrRefused):
 		return nil, exit.With(exit.Refused, err)
 	case r == nil:
 		return nil, err
@@ -29,7 +29,7 @@ func Judge(ctx context.Context, r *Report, err error, objective slo.Objective) (
 	case code == exit.Held:
 		return r, r.meets(objective)
 	case code == exit.Missed:
-		return r, r.excuse(err)
+		return r, r.attributeToLoad(err)
 	}
 	return nil, err
 }
@@ -37,7 +37,7 @@ func Judge(ctx context.Context, r *Report, err error, objective slo.Objective) (
 // meets checks an objective, and notes in the report that it has held.
 func (r *Report) meets(objective slo.Objective) error {
 	if err := objective.Check(r.Figures()); err != nil {
-		return r.excuse(err)
+		return r.attributeToLoad(err)
 	}
 	if objective != nil {
 		r.Checked = append(r.Checked, fmt.Sprintf("The objective holds: %v.", objective))
@@ -45,9 +45,9 @@ func (r *Report) meets(objective slo.Objective) error {
 	return nil
 }
 
-// excuse does not blame the server for a miss if the load itself is the cause of half of its latency. An objective that holds
+// attributeToLoad does not blame the server for a miss if the load itself is the cause of half of its latency. An objective that holds
 // needs no such care: a load that is late only makes latencies longer.
-func (r *Report) excuse(err error) error {
+func (r *Report) attributeToLoad(err error) error {
 	if s := r.Schedule; exit.Of(err) == exit.Missed && s != nil && !s.Kept && r.E2EP99Ms != nil && 2*s.LateP99Ms > *r.E2EP99Ms {
 		err = exit.Errorf(exit.Process, "%w; but the load process itself was %.0f ms late, so this says little about the server", err, s.LateP99Ms)
 	}
@@ -60,16 +60,16 @@ func (r *Report) excuse(err error) error {
 // ErrStoppedServing is in the error of a load whose server still answers, but has ended connections or left messages without an answer.
 var ErrStoppedServing = errors.New("has stopped serving the load")
 
-// Blame finds out whether a load has failed because the server is gone. Then its error says so, and has the code exit.Server.
+// Diagnose finds out whether a load has failed because the server is gone. Then its error says so, and has the code exit.Server.
 // Call it before the server is stopped.
-func (s *Server) Blame(ctx context.Context, err error) error {
-	if exit.Of(err) != exit.Wrong && exit.Of(err) != exit.Server || ctx.Err() != nil || errors.As(err, new(misdelivered)) {
+func (s *Server) Diagnose(ctx context.Context, err error) error {
+	if exit.Of(err) != exit.Wrong && exit.Of(err) != exit.Server || ctx.Err() != nil || errors.As(err, new(deliveryError)) {
 		return err
 	}
 	broken := errors.Is(err, errRead) || errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) ||
-		errors.Is(err, talk.ErrTryAgain) && !errors.Is(err, talk.ErrRefused)
+		errors.Is(err, simclient.ErrTryAgain) && !errors.Is(err, simclient.ErrRefused)
 	switch {
-	case !s.reachable(ctx)[0].answers(ctx):
+	case !s.reachable(ctx)[0].isResponsive(ctx):
 		return exit.Errorf(exit.Server, "the server at %s has died, hangs or cannot be reached, so there is no result: %w", s.Address, err)
 	case broken || exit.Of(err) == exit.Server:
 		return exit.Errorf(exit.Server, "the server at %s %w, so there is no result: %w", s.Address, ErrStoppedServing, err)
@@ -77,9 +77,9 @@ func (s *Server) Blame(ctx context.Context, err error) error {
 	return err
 }
 
-// answers reports whether the server takes connections and, if it has an internal listener, answers there. The kernel takes
+// isResponsive reports whether the server takes connections and, if it has an internal listener, answers there. The kernel takes
 // connections also for a process that hangs.
-func (s *Server) answers(ctx context.Context) bool {
+func (s *Server) isResponsive(ctx context.Context) bool {
 	conn, err := dialTCP(ctx, s.Address)
 	if err != nil || conn.Close() != nil {
 		return false

@@ -13,9 +13,9 @@ import (
 	"kith/loadtest/slo"
 )
 
-func TestEachEndOfALoadHasItsCodeAndOnlyASoundOneHasFigures(t *testing.T) {
+func TestEvaluate_SetsExitCodeAndDropsInvalidFigures(t *testing.T) {
 	at := func(when int, instead func(frame []byte) [][]byte) *Server {
-		s := newFake(codecs["protobuf"])
+		s := newFakeServer(codecs["protobuf"])
 		s.tamper = func(_ string, n int, frame []byte) [][]byte {
 			if n == when {
 				return instead(frame)
@@ -24,7 +24,7 @@ func TestEachEndOfALoadHasItsCodeAndOnlyASoundOneHasFigures(t *testing.T) {
 		}
 		return s.listen(t)
 	}
-	refusing, gone := newFake(codecs["protobuf"]), at(-1, nil)
+	refusing, gone := newFakeServer(codecs["protobuf"]), at(-1, nil)
 	refusing.refuse, gone.Address = true, "127.0.0.1:1"
 	for _, c := range []struct {
 		server    *Server
@@ -46,7 +46,7 @@ func TestEachEndOfALoadHasItsCodeAndOnlyASoundOneHasFigures(t *testing.T) {
 			t.Fatal(err)
 		}
 		r, err := Direct(t.Context(), c.server, plan(2))
-		r, err = Judge(t.Context(), r, c.server.Blame(t.Context(), err), objective)
+		r, err = Evaluate(t.Context(), r, c.server.Diagnose(t.Context(), err), objective)
 		figures := false
 		if r != nil {
 			_, figures = r.Figures().Find("rate")
@@ -57,17 +57,17 @@ func TestEachEndOfALoadHasItsCodeAndOnlyASoundOneHasFigures(t *testing.T) {
 	}
 }
 
-func TestTheServerIsNotBlamedForTheLoadOrItsMachine(t *testing.T) {
+func TestEvaluate_DoesNotBlameServerForLoadGenerator(t *testing.T) {
 	p99, late := 100.0, &ScheduleReport{LateP99Ms: 90}
-	if _, err := Judge(t.Context(), &Report{E2EP99Ms: &p99, Schedule: late}, exit.Errorf(exit.Missed, "slow"), nil); exit.Of(err) != exit.Process {
+	if _, err := Evaluate(t.Context(), &Report{E2EP99Ms: &p99, Schedule: late}, exit.Errorf(exit.Missed, "slow"), nil); exit.Of(err) != exit.Process {
 		t.Errorf("a load that was late: %v (code %d)", err, exit.Of(err))
 	}
-	if r, err := Judge(t.Context(), &Report{}, fmt.Errorf("dial: %w", syscall.EADDRNOTAVAIL), nil); exit.Of(err) != exit.Machine || r != nil {
+	if r, err := Evaluate(t.Context(), &Report{}, fmt.Errorf("dial: %w", syscall.EADDRNOTAVAIL), nil); exit.Of(err) != exit.Machine || r != nil {
 		t.Errorf("no ports: %v (code %d)", err, exit.Of(err))
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if r, err := Judge(ctx, &Report{}, errors.New("any"), nil); exit.Of(err) != exit.Stopped || r != nil {
+	if r, err := Evaluate(ctx, &Report{}, errors.New("any"), nil); exit.Of(err) != exit.Stopped || r != nil {
 		t.Errorf("Ctrl-C: %v (code %d)", err, exit.Of(err))
 	}
 }

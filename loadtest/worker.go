@@ -19,9 +19,9 @@ import (
 	"kith/loadtest/team"
 )
 
-// An order is what the leader of several load processes asks of one. Exactly one field is set.
-type order struct {
-	Share   *share        `json:",omitempty"` // the first order
+// An command is what the leader of several load processes asks of one. Exactly one field is set.
+type command struct {
+	Share   *assignment   `json:",omitempty"` // the first order
 	Connect int           `json:",omitempty"` // so many more silent users
 	Wait    time.Duration `json:",omitempty"` // and notice if a connection ends
 	Drive   time.Time     `json:",omitzero"`  // send, from then on, for the warm-up and the measurement
@@ -30,10 +30,10 @@ type order struct {
 	Read    bool          `json:",omitempty"` // compare histories
 }
 
-// A share is one process's part of a load. It has tokens for its users, but not the key that makes them.
-type share struct {
+// A assignment is one process's part of a load. It has tokens for its users, but not the key that makes them.
+type assignment struct {
 	Worker           int
-	Nodes            []door
+	Nodes            []endpoint
 	Tokens           map[string]string // by user
 	First            int               // the number of its first user
 	Users            int               // in pairs, who connect at once
@@ -42,17 +42,17 @@ type share struct {
 	Rate             int
 	Hasty            bool
 	Warmup, Duration time.Duration
-	Codec            talk.Centrifuge
+	Codec            simclient.Centrifuge
 }
 
-// A door is where users reach a node.
-type door struct {
+// A endpoint is where users reach a node.
+type endpoint struct {
 	Address, URL string
 	TLS          bool
 }
 
-// An outcome is the answer to an order.
-type outcome struct {
+// An commandResult is the answer to an order.
+type commandResult struct {
 	// Of Drive, for the measured part.
 	Rate, DeliveryRate float64
 	Acked, Delivered   result.Histogram
@@ -63,32 +63,32 @@ type outcome struct {
 	// Of Settle, for the whole run.
 	Counts oracle.Counts
 	Faults []string
-	Moves  *Moves
+	Moves  *FailoverCounts
 }
 
 // A worker is a load process that follows orders.
 type worker struct {
 	*load
 	now     func() time.Time
-	waiting []*talk.Person // silent users who are not connected yet
+	waiting []*simclient.User // silent users who are not connected yet
 }
 
 // Work makes this process one of several that carry out a load, until its input ends.
 func Work(ctx context.Context, in io.Reader, out io.Writer, now func() time.Time) error {
 	w := &worker{now: now}
-	return team.Serve(ctx, in, out, now, func(ctx context.Context, o order) (outcome, error) {
-		done, err := w.follow(ctx, o)
+	return coordinator.Serve(ctx, in, out, now, func(ctx context.Context, o command) (commandResult, error) {
+		done, err := w.execute(ctx, o)
 		if err != nil && w.load != nil && !o.Read {
-			err = w.server.Blame(ctx, err)
+			err = w.server.Diagnose(ctx, err)
 		}
-		if _, err = Judge(ctx, nil, err, nil); exit.Of(err) == exit.Wrong && !o.Read { // The oracle's verdict is the leader's.
+		if _, err = Evaluate(ctx, nil, err, nil); exit.Of(err) == exit.Wrong && !o.Read { // The oracle's verdict is the leader's.
 			err = exit.With(exit.Process, err)
 		}
 		return done, err
 	})
 }
 
-func (w *worker) follow(ctx context.Context, o order) (done outcome, err error) {
+func (w *worker) execute(ctx context.Context, o command) (done commandResult, err error) {
 	switch {
 	case o.Share != nil:
 		return done, w.begin(ctx, o.Share)
@@ -97,7 +97,7 @@ func (w *worker) follow(ctx context.Context, o order) (done outcome, err error) 
 	case o.Connect > 0:
 		people := w.waiting[:o.Connect]
 		w.waiting = w.waiting[o.Connect:]
-		return done, w.fleet.join(ctx, w.server, people, func(int) {})
+		return done, w.pool.join(ctx, w.server, people, func(int) {})
 	case !o.Drive.IsZero():
 		return w.driveFrom(ctx, o.Drive)
 	case o.Probe:
@@ -114,7 +114,7 @@ func (w *worker) follow(ctx context.Context, o order) (done outcome, err error) 
 	return done, w.wait(ctx, o.Wait, func() {})
 }
 
-func (w *worker) begin(ctx context.Context, s *share) (err error) {
+func (w *worker) begin(ctx context.Context, s *assignment) (err error) {
 	var nodes []*Server
 	for _, d := range s.Nodes {
 		nodes = append(nodes, &Server{Address: d.Address, URL: d.URL, TLS: d.TLS, dial: sourcesOf(s.Worker, d.Address),
@@ -130,11 +130,11 @@ func (w *worker) begin(ctx context.Context, s *share) (err error) {
 		}
 		return w.connectAll(ctx)
 	}
-	if err := Fits(s.Silent); err != nil {
+	if err := CheckConnectionLimit(s.Silent); err != nil {
 		return err
 	}
 	if w.load, err = newLoad(nodes[0], p, 2); err == nil {
-		w.seat(s.Silent)
+		w.createIdleUsers(s.Silent)
 	}
 	return err
 }
@@ -142,36 +142,36 @@ func (w *worker) begin(ctx context.Context, s *share) (err error) {
 // probedPairs is how many pairs of a process's silent users write in the end. Few, because their conversations take the server's memory.
 const probedPairs = 16
 
-// seat makes silent users. The pairs that will write are spread evenly from the first who connect to the last.
-func (w *worker) seat(users int) {
+// createIdleUsers makes silent users. The pairs that will write are spread evenly from the first who connect to the last.
+func (w *worker) createIdleUsers(users int) {
 	silent := *w.rules
 	silent.Senders = 0
 	for i := 0; i < users; i++ {
 		first := w.plan.firstUser + i
 		if i+1 == users || i < len(w.all)*(users-2)/(probedPairs-1) {
-			alone := talk.NewConversation(&silent, first, []string{UserName(first)}).People[0]
-			alone.Script = []talk.Step{w.connect()}
+			alone := simclient.NewConversation(&silent, first, []string{UserName(first)}).Users[0]
+			alone.Script = []simclient.Step{w.connect()}
 			w.waiting = append(w.waiting, alone)
 			continue
 		}
-		pair := talk.NewConversation(w.rules, first, []string{UserName(first), UserName(first + 1)})
-		for _, p := range pair.People {
-			p.Script = []talk.Step{w.connect(), openDirect}
+		pair := simclient.NewConversation(w.rules, first, []string{UserName(first), UserName(first + 1)})
+		for _, p := range pair.Users {
+			p.Script = []simclient.Step{w.connect(), openDirect}
 		}
-		w.all, w.waiting = append(w.all, pair), append(w.waiting, pair.People...)
+		w.all, w.waiting = append(w.all, pair), append(w.waiting, pair.Users...)
 		i++
 	}
 }
 
 // probe lets each of the sample send one message.
 func (w *worker) probe(ctx context.Context) error {
-	return w.fleet.do(ctx, func() {
+	return w.pool.do(ctx, func() {
 		for _, c := range w.all {
-			for _, p := range c.People {
-				p.Give(1)
+			for _, p := range c.Users {
+				p.AddSlots(1)
 			}
 			if err := c.Send(); err != nil {
-				w.fleet.fail(err)
+				w.pool.fail(err)
 			}
 		}
 		w.over = true
@@ -179,7 +179,7 @@ func (w *worker) probe(ctx context.Context) error {
 }
 
 // driveFrom waits for the common start, and measures.
-func (w *worker) driveFrom(ctx context.Context, start time.Time) (done outcome, err error) {
+func (w *worker) driveFrom(ctx context.Context, start time.Time) (done commandResult, err error) {
 	if err := w.wait(ctx, start.Sub(w.now()), func() {}); err != nil {
 		return done, err
 	}
@@ -194,7 +194,7 @@ func (w *worker) driveFrom(ctx context.Context, start time.Time) (done outcome, 
 		return done, err
 	}
 	seconds := after.at.Sub(before.at).Seconds()
-	return outcome{
+	return commandResult{
 		Rate: float64(after.counts.Acked-before.counts.Acked) / seconds, DeliveryRate: float64(after.counts.Delivered-before.counts.Delivered) / seconds,
 		Acked: result.Histogram{Histogram: after.times.Acked}, Delivered: result.Histogram{Histogram: after.times.Delivered}, Schedule: after.schedule,
 		Late: late, Series: series,

@@ -14,7 +14,7 @@ import (
 	"kith/loadtest/exit"
 )
 
-func TestKithAndTheEchoAreComparedWithoutAnyPeer(t *testing.T) {
+func TestCompare_RunsWithoutPeers(t *testing.T) {
 	kith, err := filepath.Abs("../../bin/kith")
 	if _, missing := os.Stat(kith); err != nil || missing != nil {
 		t.Fatalf("%v %v; run make build first", err, missing)
@@ -54,7 +54,7 @@ func TestKithAndTheEchoAreComparedWithoutAnyPeer(t *testing.T) {
 	}
 }
 
-func TestKithHandsOverToTheProgramBesideIt(t *testing.T) {
+func TestCompare_KithDelegatesToSiblingProgram(t *testing.T) {
 	dir := t.TempDir()
 	kith := filepath.Join(dir, "kith")
 	if err := os.WriteFile(kith, read(t, "../../bin/kith"), 0o700); err != nil {
@@ -83,7 +83,7 @@ func read(t *testing.T, file string) []byte {
 	return b
 }
 
-func TestBadFlagsEndBeforeAnyServerStarts(t *testing.T) {
+func TestCompare_RejectsBadFlagsBeforeStarting(t *testing.T) {
 	for args, want := range map[string]exit.Code{
 		"--servers kith,nuts": exit.Usage, "--loads direct": exit.Usage, "--users 3": exit.Usage, "--rounds 0": exit.Usage,
 		"--servers kith --kith /no/such/program": exit.Usage, "--connections 10000000": exit.Machine, "--out /no/such/folder/x": exit.Result,

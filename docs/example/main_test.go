@@ -46,8 +46,8 @@ func program(t *testing.T, dir string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// says runs the program to its end and checks that its output contains all the words.
-func says(t *testing.T, dir string, words []string, args ...string) string {
+// wantOutput runs the program to its end and checks that its output contains all the words.
+func wantOutput(t *testing.T, dir string, words []string, args ...string) string {
 	t.Helper()
 	out, err := program(t, dir, args...).Output()
 	if err != nil {
@@ -99,14 +99,14 @@ func serve(t *testing.T, dir, version string, set ...string) (s process) {
 }
 
 // An additional feature is available everywhere where Kith's own features are.
-func TestAFeatureOfOnesOwnIsServed(t *testing.T) {
+func TestCustomFeature_IsServed(t *testing.T) {
 	dir := t.TempDir()
-	says(t, dir, []string{"Todos.Add", "Todos.Finish"}, "call", "Todos.")
-	says(t, dir, []string{"#max_todos = 50"}, "config", "init")
+	wantOutput(t, dir, []string{"Todos.Add", "Todos.Finish"}, "call", "Todos.")
+	wantOutput(t, dir, []string{"#max_todos = 50"}, "config", "init")
 
 	s := serve(t, dir, current, "tenants.demo.policy.max_todos=1")
-	doors := []string{s.HTTP, s.WebSocket, s.TCP}
-	opened := says(t, dir, nil, "call", "Directs.Open", `{"user_id":"bob"}`, "--as", "ann", "--addr", doors[0], "--json")
+	addresses := []string{s.HTTP, s.WebSocket, s.TCP}
+	opened := wantOutput(t, dir, nil, "call", "Directs.Open", `{"user_id":"bob"}`, "--as", "ann", "--addr", addresses[0], "--json")
 	var direct struct {
 		ID json.Number `json:"conversation_id"`
 	}
@@ -114,20 +114,20 @@ func TestAFeatureOfOnesOwnIsServed(t *testing.T) {
 		t.Fatal(err)
 	}
 	here := `{"conversation_id":` + direct.ID.String()
-	for i, door := range doors {
+	for i, address := range addresses {
 		text := fmt.Sprintf("sweep%d", i)
-		added := says(t, dir, []string{`"seq"`}, "call", "Todos.Add", here+`,"text":"`+text+`"}`, "--as", "ann", "--addr", door, "--json")
-		says(t, dir, []string{text}, "call", "Todos.List", here+"}", "--as", "bob", "--addr", door, "--json")
-		second := program(t, dir, "call", "Todos.Add", here+`,"text":"cook"}`, "--as", "ann", "--addr", door, "--json")
+		added := wantOutput(t, dir, []string{`"seq"`}, "call", "Todos.Add", here+`,"text":"`+text+`"}`, "--as", "ann", "--addr", address, "--json")
+		wantOutput(t, dir, []string{text}, "call", "Todos.List", here+"}", "--as", "bob", "--addr", address, "--json")
+		second := program(t, dir, "call", "Todos.Add", here+`,"text":"cook"}`, "--as", "ann", "--addr", address, "--json")
 		if out, err := second.Output(); second.ProcessState.ExitCode() != refused {
 			t.Errorf("a second todo was added, although max_todos is 1: %v %s", err, out)
 		}
-		if i < len(doors)-1 {
-			says(t, dir, nil, "call", "Todos.Finish", here+","+strings.TrimPrefix(strings.TrimSpace(added), "{"), "--as", "bob", "--addr", door, "--json")
+		if i < len(addresses)-1 {
+			wantOutput(t, dir, nil, "call", "Todos.Finish", here+","+strings.TrimPrefix(strings.TrimSpace(added), "{"), "--as", "bob", "--addr", address, "--json")
 		}
 	}
 	s.stop()
 
-	says(t, dir, []string{"problems: 0"}, "verify")
-	says(t, dir, []string{"Todo ", "sweep2"}, "rows", "c:"+direct.ID.String(), "--table", "Todo")
+	wantOutput(t, dir, []string{"problems: 0"}, "verify")
+	wantOutput(t, dir, []string{"Todo ", "sweep2"}, "rows", "c:"+direct.ID.String(), "--table", "Todo")
 }

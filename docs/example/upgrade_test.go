@@ -10,8 +10,8 @@ import (
 	"kith/gateway/client"
 )
 
-// A fleet is a cluster of programs, with two people who talk through it.
-type fleet struct {
+// A testCluster is a cluster of programs, with two people who talk through it.
+type testCluster struct {
 	*testing.T
 	dirs   [3]string
 	nodes  [3]process
@@ -20,67 +20,67 @@ type fleet struct {
 	said   int
 }
 
-func (f *fleet) start(i int, version string, set ...string) {
-	f.nodes[i] = serve(f.T, f.dirs[i], version, append(set, fmt.Sprint("cluster.name=n", i), "log.level=error")...)
+func (c *testCluster) start(i int, version string, set ...string) {
+	c.nodes[i] = serve(c.T, c.dirs[i], version, append(set, fmt.Sprint("cluster.name=n", i), "log.level=error")...)
 }
 
-func (f *fleet) cluster(i int, args ...string) (string, error) {
-	cmd := program(f.T, f.dirs[i], append(append([]string{"cluster"}, args...), "--addr", f.nodes[i].Internal)...)
+func (c *testCluster) cluster(i int, args ...string) (string, error) {
+	cmd := program(c.T, c.dirs[i], append(append([]string{"cluster"}, args...), "--addr", c.nodes[i].Internal)...)
 	cmd.Stderr = nil
 	out, err := cmd.Output()
 	return string(out), err
 }
 
 // await repeats a command until it succeeds.
-func (f *fleet) await(i int, args ...string) string {
-	f.Helper()
+func (c *testCluster) await(i int, args ...string) string {
+	c.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		if out, err := f.cluster(i, args...); err == nil {
+		if out, err := c.cluster(i, args...); err == nil {
 			return out
 		} else if time.Now().After(end) {
-			f.Fatalf("kith cluster %s: %v\n%s", args, err, out)
+			c.Fatalf("kith cluster %s: %v\n%s", args, err, out)
 		}
 	}
 }
 
-func (f *fleet) call(i int, user, method, request string) (string, error) {
-	reply, err := client.Post(f.Context(), f.nodes[i].HTTP, f.tokens[user], method, []byte(request))
+func (c *testCluster) call(i int, user, method, request string) (string, error) {
+	reply, err := client.Post(c.Context(), c.nodes[i].HTTP, c.tokens[user], method, []byte(request))
 	return string(reply), err
 }
 
-func (f *fleet) want(i int, user, method, request, part string) string {
-	f.Helper()
-	reply, err := f.call(i, user, method, request)
+func (c *testCluster) want(i int, user, method, request, part string) string {
+	c.Helper()
+	reply, err := c.call(i, user, method, request)
 	if err != nil || !strings.Contains(reply, part) {
-		f.Fatalf("%s on n%d: %s, %v; want %q", method, i, reply, err, part)
+		c.Fatalf("%s on n%d: %s, %v; want %q", method, i, reply, err, part)
 	}
 	return reply
 }
 
-// talk sends a message through each node, and reads it on the next one.
-func (f *fleet) talk() {
-	f.Helper()
-	for i := range f.nodes {
-		f.said++
-		text := fmt.Sprintf(`"word %d"`, f.said)
-		f.want(i, "ann", "Messages.Send", f.here+`,"content":{"text":{"text":`+text+`}}}`, "seq")
-		f.want((i+1)%len(f.nodes), "bob", "Messages.History", f.here+"}", text)
+// exchangeMessages sends a message through each node, and reads it on the next one.
+func (c *testCluster) exchangeMessages() {
+	c.Helper()
+	for i := range c.nodes {
+		c.said++
+		text := fmt.Sprintf(`"word %d"`, c.said)
+		c.want(i, "ann", "Messages.Send", c.here+`,"content":{"text":{"text":`+text+`}}}`, "seq")
+		c.want((i+1)%len(c.nodes), "bob", "Messages.History", c.here+"}", text)
 	}
 }
 
 // replace does what the guide says for an upgrade.
-func (f *fleet) replace(i int, version string) {
-	f.Helper()
-	f.nodes[i].stop()
-	f.start(i, version)
-	for i := range f.nodes {
-		f.await(i, "status")
+func (c *testCluster) replace(i int, version string) {
+	c.Helper()
+	c.nodes[i].stop()
+	c.start(i, version)
+	for i := range c.nodes {
+		c.await(i, "status")
 	}
-	f.talk()
+	c.exchangeMessages()
 }
 
-func newFleet(t *testing.T) *fleet {
-	f := &fleet{T: t, dirs: [3]string{t.TempDir(), t.TempDir(), t.TempDir()}, tokens: map[string]string{}}
+func newTestCluster(t *testing.T) *testCluster {
+	f := &testCluster{T: t, dirs: [3]string{t.TempDir(), t.TempDir(), t.TempDir()}, tokens: map[string]string{}}
 	f.start(0, earlier)
 	for i := 1; i < len(f.nodes); i++ {
 		var invitation struct{ Join string }
@@ -93,7 +93,7 @@ func newFleet(t *testing.T) *fleet {
 		f.await(i, "status")
 	}
 	for _, user := range []string{"ann", "bob"} {
-		f.tokens[user] = strings.TrimSpace(says(t, f.dirs[0], nil, "token", user))
+		f.tokens[user] = strings.TrimSpace(wantOutput(t, f.dirs[0], nil, "token", user))
 	}
 	f.want(1, "bob", "Directs.Open", `{"user_id":"ann"}`, "")
 	var direct struct {
@@ -107,8 +107,8 @@ func newFleet(t *testing.T) *fleet {
 }
 
 // The upgrade stops half-way, with either version in the lead, and one node goes back before it is finished.
-func TestAClusterIsUpgradedNodeByNode(t *testing.T) {
-	f := newFleet(t)
+func TestCluster_RollingUpgrade(t *testing.T) {
+	f := newTestCluster(t)
 	f.replace(1, current)
 	if status := f.await(0, "lead", "n0"); !strings.Contains(status, "Finish the upgrade") {
 		t.Errorf("the status does not mention the versions:\n%s", status)
@@ -118,7 +118,7 @@ func TestAClusterIsUpgradedNodeByNode(t *testing.T) {
 	}
 	f.await(0, "lead", "n1")
 	f.want(1, "ann", "Todos.Add", f.here+`,"text":"sweep"}`, "seq") // The others store rows and events that they do not know.
-	f.talk()
+	f.exchangeMessages()
 	f.replace(1, earlier)
 	for i := range f.nodes {
 		f.replace(i, current)
@@ -131,6 +131,6 @@ func TestAClusterIsUpgradedNodeByNode(t *testing.T) {
 	}
 	for i, n := range f.nodes {
 		n.stop()
-		says(t, f.dirs[i], []string{"problems: 0"}, "verify")
+		wantOutput(t, f.dirs[i], []string{"problems: 0"}, "verify")
 	}
 }

@@ -136,7 +136,7 @@ func (r *logReplay) call(as *client.Client, method string, req, resp entity.Mess
 
 // line does what a line says.
 func (r *logReplay) line(l irc.Line) error {
-	switch l.What {
+	switch l.Kind {
 	case irc.Joined:
 		_, err := r.join(l.Nick)
 		return err
@@ -149,7 +149,7 @@ func (r *logReplay) line(l irc.Line) error {
 	}
 	req := &pb.SendRequest{
 		ConversationId: r.group, RequestId: fmt.Sprintf("%s-%d", r.run, len(r.sent)),
-		Content: pb.TextContent(l.Words()),
+		Content: pb.TextContent(l.MessageText()),
 	}
 	if err := r.call(speaker, "Messages.Send", req, &pb.SendResponse{}); err != nil {
 		return err
@@ -242,7 +242,7 @@ func (r *logReplay) compareMessage(n int, e *pb.Event) error {
 	if n >= len(r.sent) {
 		return fmt.Errorf("the history goes on after the last line, with message %d", e.Seq)
 	}
-	if l := r.sent[n]; e.By != irc.UserID(l.Nick) || body.Content.GetText().GetText() != l.Words() {
+	if l := r.sent[n]; e.By != irc.UserID(l.Nick) || body.Content.GetText().GetText() != l.MessageText() {
 		return fmt.Errorf("message %d is not what %s said", e.Seq, l.Nick)
 	}
 	return nil

@@ -112,11 +112,11 @@ type protocolFlag struct {
 	Protocol string `default:"protobuf" enum:"protobuf,json" help:"Protocol of the clients: protobuf or json."`
 }
 
-func (f protocolFlag) codec() talk.Centrifuge {
+func (f protocolFlag) codec() simclient.Centrifuge {
 	if f.Protocol == "json" {
-		return talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.JSON, Payload: wire.JSONPayload}}
+		return simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.JSON, Payload: wire.JSONPayload}}
 	}
-	return talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
+	return simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
 }
 
 func (f messageFlags) plan(kind string) (loadtest.Plan, error) {
@@ -230,7 +230,7 @@ func (LoadIdleCmd) Help() string {
 
 // Run measures.
 func (c *LoadIdleCmd) Run() error {
-	codec := talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
+	codec := simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
 	plan := loadtest.Plan{Kind: "idle", Connections: c.Connections, Warmup: c.Warmup, Codec: codec, Size: loadtest.MaxSize}
 	all, err := c.processes(&c.loadFlags)
 	if err != nil {
@@ -278,7 +278,7 @@ func (c *LoadFilesCmd) Run() error {
 	case c.Duration < time.Second || c.Warmup < 0 || c.Stored < 0:
 		return usage("--duration must be at least 1s, and --warmup and --stored not negative")
 	}
-	plan := loadtest.Plan{Kind: "files", Users: c.Users, Size: int(size), Pictures: c.Images, Width: c.Width, Stored: c.Stored, Duration: c.Duration, Warmup: c.Warmup}
+	plan := loadtest.Plan{Kind: "files", Users: c.Users, Size: int(size), Images: c.Images, Width: c.Width, Stored: c.Stored, Duration: c.Duration, Warmup: c.Warmup}
 	// Transfers may take half of the connections, and half of these without a lower limit for each person.
 	conns := 4 * (c.Users + features.FileConnections)
 	return c.measure(plan, c.Users, features.Files, fmt.Sprint("http.max_conns=", conns), fmt.Sprint("http.max_conns_per_ip=", conns))
@@ -444,10 +444,10 @@ func echoLoad(ctx context.Context, p loadtest.Plan) (report *loadtest.Report, er
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, child.Stop()) }()
-	p.Kind, p.Codec, p.Profile = "echo", talk.Echo{}, ""
+	p.Kind, p.Codec, p.Profile = "echo", simclient.Echo{}, ""
 	p.Watch(ctx, &child.Server)
 	report, err = loadtest.Direct(ctx, &child.Server, p)
-	return report, child.Blame(ctx, err)
+	return report, child.Diagnose(ctx, err)
 }
 
 // spareConnections are additional connections for creating a group and reading the history.
@@ -459,7 +459,7 @@ type loadRun func(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*lo
 // measure finds the server, or starts one with some settings, and measures it.
 func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, settings ...string) error {
 	if plan.Profile = c.Profile; c.Raw {
-		plan.Codec = talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}, Raw: true}
+		plan.Codec = simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}, Raw: true}
 	}
 	if c.Spawn {
 		c.store = cmp.Or(c.Dir, os.TempDir())
@@ -471,8 +471,8 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 				return nil, exit.With(exit.Usage, err)
 			}
 			p.Watch(ctx, server)
-			report, err = server.Visit(ctx, func() (*loadtest.Report, error) { return run(ctx, server, p) })
-			return report, server.Blame(ctx, err)
+			report, err = server.RunExternal(ctx, func() (*loadtest.Report, error) { return run(ctx, server, p) })
+			return report, server.Diagnose(ctx, err)
 		}
 		if c.Addr != "" || c.Internal != "" {
 			return nil, usage("--spawn starts a server, so it cannot be used with --addr and --internal")
@@ -506,7 +506,7 @@ func (c *loadFlags) measure(plan loadtest.Plan, connections int, run loadRun, se
 		}
 		p.Watch(ctx, &child.Server)
 		report, err = run(ctx, &child.Server, p)
-		return report, child.Blame(ctx, err)
+		return report, child.Diagnose(ctx, err)
 	})
 }
 

@@ -47,7 +47,7 @@ func (c *LoadAssistantCmd) Run() error {
 	case c.Pace < time.Millisecond || c.Pace > maxLoadPace:
 		return usage(fmt.Sprintf("--pace must be from 1ms to %v", maxLoadPace))
 	}
-	if err := loadtest.Fits(2 * c.Streams); err != nil { // Each also has a connection to the model.
+	if err := loadtest.CheckConnectionLimit(2 * c.Streams); err != nil { // Each also has a connection to the model.
 		return err
 	}
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

@@ -76,7 +76,7 @@ func findCapacity(ctx context.Context, out io.Writer, plan loadtest.Plan, run pl
 	case exit.Of(limit) == exit.Process || missed == 0:
 		best.Warnings = append(best.Warnings, "The limit was the load process, not the server, whose capacity may be higher.")
 	}
-	best.More.Row("capacity", result.Gain("capacity", "holds at", float64(held), result.PerSecond).OnTop("capacity"))
+	best.More.Row("capacity", result.Gain("capacity", "holds at", float64(held), result.PerSecond).AsHeadline("capacity"))
 	if missed != 0 {
 		best.More.Row("capacity", result.Fact("capacity_missed", "not at", float64(missed), result.PerSecond))
 	}

@@ -28,7 +28,7 @@ func TestALoadOfFilesMeasuresDocumentsAndPictures(t *testing.T) {
 		s := startServer(t, t.TempDir())
 		server := s.loadTarget(t)
 		server.HTTP = s.HTTPURL()
-		plan := loadtest.Plan{Kind: "files", Users: 4, Size: 100_000, Pictures: pictures, Width: 400, Stored: 40, Duration: 200 * time.Millisecond}
+		plan := loadtest.Plan{Kind: "files", Users: 4, Size: 100_000, Images: pictures, Width: 400, Stored: 40, Duration: 200 * time.Millisecond}
 		report, err := features.Files(t.Context(), server, plan)
 		must(t, err)
 		wantObjectiveFigures(t, "files", report)

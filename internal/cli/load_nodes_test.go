@@ -33,13 +33,13 @@ func TestALoadOnSeveralNodesOutlastsTheLossOfOne(t *testing.T) {
 	plan, err := direct.plan("steady")
 	must(t, err)
 	plan.Pace = 2 * time.Millisecond
-	load, _, err := loadtest.BeginSteady(t.Context(), server, plan)
+	load, _, err := loadtest.StartBackground(t.Context(), server, plan)
 	must(t, err)
 	for i := range 40 {
 		if i == 20 {
 			a.Close(t)
 		}
-		_, err := load.Silence()
+		_, err := load.LongestStall()
 		must(t, err)
 	}
 	r, err = load.End(t.Context())

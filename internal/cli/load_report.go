@@ -49,7 +49,7 @@ func (c *reportFlags) report(plan loadtest.Plan, run planRun) error {
 	}
 	judged := func(ctx context.Context, p loadtest.Plan) (*loadtest.Report, error) {
 		report, err := c.recorded(ctx, p, run)
-		return loadtest.Judge(ctx, report, err, p.Objective)
+		return loadtest.Evaluate(ctx, report, err, p.Objective)
 	}
 	once := c.instead
 	if once == nil {
@@ -87,7 +87,7 @@ func (c *reportFlags) recorded(ctx context.Context, p loadtest.Plan, run planRun
 	}
 	report, err := run(ctx, p)
 	if p.Progress.Recorder.Finish(report); report != nil {
-		report.State(c.flags, c.store)
+		report.AddContext(c.flags, c.store)
 	}
 	return report, err
 }

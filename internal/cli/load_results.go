@@ -24,7 +24,7 @@ type outputFlags struct {
 }
 
 func (f outputFlags) write(r *result.Result) error {
-	return errors.Join(writeResult(f.CSV, r.WriteCSV), writeResult(f.HTML, func(out io.Writer) error { return page.Write(out, r) }))
+	return errors.Join(writeResult(f.CSV, r.WriteCSV), writeResult(f.HTML, func(out io.Writer) error { return htmlreport.Write(out, r) }))
 }
 
 // LoadShowCmd shows a saved result.
@@ -86,7 +86,7 @@ func (c *LoadDiffCmd) Run() error {
 		return err
 	}
 	d := result.Compare(c.A, a, c.B, b)
-	return errors.Join(d.WriteTable(out, isColourful(out)), writeResult(c.HTML, func(out io.Writer) error { return page.WriteDiff(out, d) }))
+	return errors.Join(d.WriteTable(out, isColourful(out)), writeResult(c.HTML, func(out io.Writer) error { return htmlreport.WriteDiff(out, d) }))
 }
 
 // prepareResults checks that files can be written, so that no long run is made for nothing, and that none replaces another or one that

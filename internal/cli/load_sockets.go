@@ -109,7 +109,7 @@ func (c *LoadSocketsCmd) Run() error {
 	if err != nil {
 		return err
 	}
-	codec := talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
+	codec := simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
 	return c.measure(loadtest.Plan{Kind: "sockets", Connections: connections, Warmup: c.Warmup, Duration: c.Duration, Codec: codec}, perNode, all.Hold, set...)
 }
 
@@ -142,7 +142,7 @@ func nodeCapacity(nodes int) (int, error) {
 // perNode returns how many of a load's connections each node that --spawn starts must take: all, if it can, because users change nodes.
 func (c *loadFlags) perNode(connections int) (int, error) {
 	if !c.together {
-		return connections, loadtest.Fits(connections)
+		return connections, loadtest.CheckConnectionLimit(connections)
 	}
 	room, err := nodeCapacity(c.nodes)
 	if err == nil && connections > room*max(c.nodes, 1) {

@@ -35,13 +35,13 @@ const (
 	helloBytes = 4 + 1
 )
 
-// Begin appends the head of a frame. size is the size of its payload.
-func Begin(dst []byte, kind byte, size int) []byte {
+// AppendHeader appends the head of a frame. size is the size of its payload.
+func AppendHeader(dst []byte, kind byte, size int) []byte {
 	return append(binary.BigEndian.AppendUint16(dst, uint16(1+size)), kind)
 }
 
-// Next splits the first frame off b. size is 0 if b does not hold a whole frame.
-func Next(b []byte) (kind byte, rest []byte, size int) {
+// NextFrame splits the first frame off b. size is 0 if b does not hold a whole frame.
+func NextFrame(b []byte) (kind byte, rest []byte, size int) {
 	if len(b) < HeadBytes {
 		return 0, nil, 0
 	}
@@ -54,7 +54,7 @@ func Next(b []byte) (kind byte, rest []byte, size int) {
 
 // AppendHello appends the first frame of a connection.
 func AppendHello(dst []byte, pair uint32, side byte) []byte {
-	return append(binary.BigEndian.AppendUint32(Begin(dst, Hello, helloBytes), pair), side)
+	return append(binary.BigEndian.AppendUint32(AppendHeader(dst, Hello, helloBytes), pair), side)
 }
 
 // A server holds the pairs. One event loop serves all of them, so it needs no locks.
@@ -64,10 +64,10 @@ type server struct {
 }
 
 // A pair is the connections of two users. A seat is nil until its user has connected.
-type pair struct{ seats [2]*seat }
+type pair struct{ conns [2]*userConn }
 
-// A seat is the connection of one of them.
-type seat struct {
+// A userConn is the connection of one of them.
+type userConn struct {
 	conn gnet.Conn
 	pair *pair
 	side byte
@@ -118,19 +118,19 @@ func (s *server) OnTraffic(c gnet.Conn) gnet.Action {
 	if err != nil {
 		return gnet.Close
 	}
-	me, _ := c.Context().(*seat)
+	me, _ := c.Context().(*userConn)
 	taken := 0
 	for {
-		kind, rest, size := Next(b[taken:])
+		kind, rest, size := NextFrame(b[taken:])
 		if size == 0 {
 			break
 		}
 		taken += size
 		switch {
 		case kind == Hello && me == nil && len(rest) == helloBytes && rest[4] < 2:
-			me = s.sit(c, rest)
+			me = s.assign(c, rest)
 		case kind == Message && me != nil && len(rest) >= NumberBytes:
-			me.take(rest)
+			me.forward(rest)
 		default:
 			return gnet.Close
 		}
@@ -144,33 +144,33 @@ func (s *server) OnTraffic(c gnet.Conn) gnet.Action {
 	return gnet.None
 }
 
-// sit assigns a connection to its pair.
-func (s *server) sit(c gnet.Conn, hello []byte) *seat {
+// assign assigns a connection to its pair.
+func (s *server) assign(c gnet.Conn, hello []byte) *userConn {
 	number, side := binary.BigEndian.Uint32(hello), hello[4]
 	p := s.pairs[number]
 	if p == nil {
 		p = &pair{}
 		s.pairs[number] = p
 	}
-	me := &seat{conn: c, pair: p, side: side, done: Begin(nil, Hello, 0)}
-	p.seats[side] = me
+	me := &userConn{conn: c, pair: p, side: side, done: AppendHeader(nil, Hello, 0)}
+	p.conns[side] = me
 	c.SetContext(me)
 	return me
 }
 
-// take forwards a message.
-func (me *seat) take(m []byte) {
+// forward forwards a message.
+func (me *userConn) forward(m []byte) {
 	me.seq++
-	me.done = append(Begin(me.done, Done, 2*NumberBytes), m[:NumberBytes]...)
+	me.done = append(AppendHeader(me.done, Done, 2*NumberBytes), m[:NumberBytes]...)
 	me.done = binary.BigEndian.AppendUint64(me.done, me.seq)
-	me.told = binary.BigEndian.AppendUint64(Begin(me.told, Told, len(m)), me.seq)
+	me.told = binary.BigEndian.AppendUint64(AppendHeader(me.told, Told, len(m)), me.seq)
 	me.told = append(me.told, m[NumberBytes:]...)
 }
 
 // flush writes the collected output, first to the other user, because the delivery is
 // what is measured.
-func (me *seat) flush() (err error) {
-	if other := me.pair.seats[1-me.side]; other != nil && len(me.told) > 0 {
+func (me *userConn) flush() (err error) {
+	if other := me.pair.conns[1-me.side]; other != nil && len(me.told) > 0 {
 		_, err = other.conn.Write(me.told)
 	}
 	if err == nil && len(me.done) > 0 {

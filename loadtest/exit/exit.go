@@ -23,16 +23,16 @@ const (
 	Stopped Code = 130 // somebody has interrupted the load; shells use this number for Ctrl-C
 )
 
-type coded struct {
+type codeError struct {
 	error
 	code Code
 }
 
-func (e coded) Unwrap() error { return e.error }
+func (e codeError) Unwrap() error { return e.error }
 
 // Errorf is fmt.Errorf for an error with a code.
 func Errorf(code Code, format string, args ...any) error {
-	return coded{fmt.Errorf(format, args...), code}
+	return codeError{fmt.Errorf(format, args...), code}
 }
 
 // With gives an error a code, in place of any that it has. It returns nil for nil.
@@ -40,7 +40,7 @@ func With(code Code, err error) error {
 	if err == nil {
 		return nil
 	}
-	return coded{err, code}
+	return codeError{err, code}
 }
 
 // Of returns the code of an error. Of joined errors, the first one with a code decides.
@@ -48,7 +48,7 @@ func Of(err error) Code {
 	if err == nil {
 		return Held
 	}
-	if e, ok := errors.AsType[coded](err); ok {
+	if e, ok := errors.AsType[codeError](err); ok {
 		return e.code
 	}
 	return Wrong

@@ -11,31 +11,37 @@ import (
 type fault struct {
 	name   string
 	weight int // those that take long are rare
-	do     func(*blow)
+	do     func(*injection)
 }
 
 var faults = []fault{
-	{"kill", 16, func(b *blow) { b.victim.kill(); b.outlast(); b.victim.start() }},
-	{"kill-twice", 4, (*blow).killTwice},
-	{"kill-two", 3, (*blow).killTwo},
-	{"term", 9, (*blow).term},
-	{"pause", 14, (*blow).pause},
-	{"cut", 12, (*blow).cutOff},
-	{"cut-out", 5, func(b *blow) { defer b.cut([]way{{b.victim, b.rest()[0]}, {b.victim, b.rest()[1]}})(); b.outlast() }},
-	{"cut-in", 5, func(b *blow) { defer b.cut([]way{{b.rest()[0], b.victim}, {b.rest()[1], b.victim}})(); b.outlast() }},
-	{"cut-one-link", 4, (*blow).cutOneLink},
-	{"cut-all", 2, (*blow).cutAll},
-	{"power", 7, func(b *blow) { b.victim.failDisk(); b.victim.kill(); b.outlast(); b.victim.reboot() }},
-	{"power-of-all", 3, (*blow).powerOfAll},
-	{"disk-fails", 5, (*blow).diskFails},
-	{"disk-low", 2, func(b *blow) { defer b.victim.fill(lowBytes)(); b.sleep(noticeDisk); b.outlast() }},
-	{"disk-full", 3, (*blow).diskFull},
-	{"disk-frozen", 4, (*blow).diskFrozen},
-	{"cut-long", 1, func(b *blow) { b.lasts = long; b.cutOff() }},
-	{"pause-long", 1, func(b *blow) { b.lasts = long; b.pause() }},
-	{"frozen-long", 1, func(b *blow) { b.lasts = long; b.diskFrozen() }},
-	{"kill-long", 1, (*blow).killLong},
-	{"emptied", 1, (*blow).emptied},
+	{"kill", 16, func(b *injection) { b.victim.kill(); b.awaitFailover(); b.victim.start() }},
+	{"kill-twice", 4, (*injection).killTwice},
+	{"kill-two", 3, (*injection).killTwo},
+	{"term", 9, (*injection).term},
+	{"pause", 14, (*injection).pause},
+	{"cut", 12, (*injection).isolate},
+	{"cut-out", 5, func(b *injection) {
+		defer b.partition([]route{{b.victim, b.rest()[0]}, {b.victim, b.rest()[1]}})()
+		b.awaitFailover()
+	}},
+	{"cut-in", 5, func(b *injection) {
+		defer b.partition([]route{{b.rest()[0], b.victim}, {b.rest()[1], b.victim}})()
+		b.awaitFailover()
+	}},
+	{"cut-one-link", 4, (*injection).cutOneLink},
+	{"cut-all", 2, (*injection).cutAll},
+	{"power", 7, func(b *injection) { b.victim.failDisk(); b.victim.kill(); b.awaitFailover(); b.victim.reboot() }},
+	{"power-of-all", 3, (*injection).powerLossAll},
+	{"disk-fails", 5, (*injection).diskFails},
+	{"disk-low", 2, func(b *injection) { defer b.victim.fill(lowBytes)(); b.sleep(noticeDisk); b.awaitFailover() }},
+	{"disk-full", 3, (*injection).diskFull},
+	{"disk-frozen", 4, (*injection).diskFrozen},
+	{"cut-long", 1, func(b *injection) { b.duration = long; b.isolate() }},
+	{"pause-long", 1, func(b *injection) { b.duration = long; b.pause() }},
+	{"frozen-long", 1, func(b *injection) { b.duration = long; b.diskFrozen() }},
+	{"kill-long", 1, (*injection).killLong},
+	{"emptied", 1, (*injection).replaceWithEmpty},
 }
 
 const (
@@ -51,149 +57,149 @@ const (
 	lowBytes = 64 << 20
 )
 
-// A blow is one fault as it happens.
-type blow struct {
-	*site
+// A injection is one fault as it happens.
+type injection struct {
+	*testbed
 	leader, victim *node
 	leads          bool          // the victim is the leader
-	lasts          time.Duration // at least
+	duration       time.Duration // at least
 	failover       time.Duration // 0: none was measured
 }
 
-func (b *blow) rest() []*node { return b.others(b.victim) }
+func (i *injection) rest() []*node { return i.others(i.victim) }
 
-// outlast waits until the others work without the victim. Sometimes it ends earlier, so that the victim returns in the midst of that.
-func (b *blow) outlast() {
-	end := time.Now().Add(b.lasts)
-	defer func() { b.sleep(time.Until(end)) }()
-	switch early := b.random.IntN(4) == 0; {
+// awaitFailover waits until the others work without the victim. Sometimes it ends earlier, so that the victim returns in the midst of that.
+func (i *injection) awaitFailover() {
+	end := time.Now().Add(i.duration)
+	defer func() { i.sleep(time.Until(end)) }()
+	switch early := i.random.IntN(4) == 0; {
 	case early:
-		b.upTo(election)
-	case b.leads:
-		b.await("another leader", func() bool {
-			leader := b.rest()[0].status().Leader
-			return leader != "" && leader != b.victim.name
+		i.upTo(election)
+	case i.leads:
+		i.await("another leader", func() bool {
+			leader := i.rest()[0].status().Leader
+			return leader != "" && leader != i.victim.name
 		})
-		b.failover = b.served()
+		i.failover = i.awaitService()
 	default:
-		b.upTo(brief)
-		b.served()
+		i.upTo(brief)
+		i.awaitService()
 	}
 }
 
-// served waits until a new message is acknowledged, and returns the longest time without any.
-func (b *blow) served() (silence time.Duration) {
-	if b.err == nil {
-		silence, b.err = b.load.Silence()
+// awaitService waits until a new message is acknowledged, and returns the longest time without any.
+func (i *injection) awaitService() (silence time.Duration) {
+	if i.err == nil {
+		silence, i.err = i.load.LongestStall()
 	}
 	return silence
 }
 
-func (b *blow) killTwice() {
-	b.victim.kill()
-	b.victim.start()
-	b.upTo(starting)
-	b.victim.kill()
-	b.victim.start()
+func (i *injection) killTwice() {
+	i.victim.kill()
+	i.victim.start()
+	i.upTo(starting)
+	i.victim.kill()
+	i.victim.start()
 }
 
 // killLong makes a node need a copy, and kills it again at about the time when it fetches that.
-func (b *blow) killLong() {
-	b.lasts = long
-	b.victim.kill()
-	b.outlast()
-	b.victim.start()
-	b.upTo(2 * starting)
-	b.victim.kill()
-	b.victim.start()
+func (i *injection) killLong() {
+	i.duration = long
+	i.victim.kill()
+	i.awaitFailover()
+	i.victim.start()
+	i.upTo(2 * starting)
+	i.victim.kill()
+	i.victim.start()
 }
 
-func (b *blow) killTwo() {
-	second := b.rest()[b.random.IntN(nodeCount-1)]
-	b.victim.kill()
-	b.upTo(election)
+func (i *injection) killTwo() {
+	second := i.rest()[i.random.IntN(nodeCount-1)]
+	i.victim.kill()
+	i.upTo(election)
 	second.kill()
-	b.victim.start() // It may lack what the other two have acknowledged.
-	b.served()
+	i.victim.start() // It may lack what the other two have acknowledged.
+	i.awaitService()
 	second.start()
 }
 
-func (b *blow) term() {
-	n := b.victim
+func (i *injection) term() {
+	n := i.victim
 	n.mayEnd = true
 	n.signal(syscall.SIGTERM)
-	if b.await("the node to stop", n.ended); b.err == nil && !n.process.ProcessState.Success() {
-		b.must(fmt.Errorf("%s has stopped with %v", n.name, n.process.ProcessState))
+	if i.await("the node to stop", n.ended); i.err == nil && !n.process.ProcessState.Success() {
+		i.must(fmt.Errorf("%s has stopped with %v", n.name, n.process.ProcessState))
 	}
 	n.kill()
-	b.outlast()
+	i.awaitFailover()
 	n.start()
 }
 
-func (b *blow) pause() {
-	b.victim.signal(syscall.SIGSTOP)
-	b.outlast()
-	b.victim.signal(syscall.SIGCONT)
+func (i *injection) pause() {
+	i.victim.signal(syscall.SIGSTOP)
+	i.awaitFailover()
+	i.victim.signal(syscall.SIGCONT)
 }
 
-func (b *blow) cutOff() {
-	defer b.cut(both(b.victim, b.rest()...))()
-	b.outlast()
+func (i *injection) isolate() {
+	defer i.partition(routesBetween(i.victim, i.rest()...))()
+	i.awaitFailover()
 }
 
 // cutOneLink parts the leader and one follower, who both still reach the third node.
-func (b *blow) cutOneLink() {
-	b.leads = false
-	defer b.cut(both(b.leader, b.others(b.leader)[b.random.IntN(nodeCount-1)]))()
-	b.upTo(election)
-	b.outlast()
+func (i *injection) cutOneLink() {
+	i.leads = false
+	defer i.partition(routesBetween(i.leader, i.others(i.leader)[i.random.IntN(nodeCount-1)]))()
+	i.upTo(election)
+	i.awaitFailover()
 }
 
-func (b *blow) cutAll() {
-	b.leads = true
-	defer b.cut(append(both(b.victim, b.rest()...), both(b.rest()[0], b.rest()[1])...))()
-	b.upTo(election)
+func (i *injection) cutAll() {
+	i.leads = true
+	defer i.partition(append(routesBetween(i.victim, i.rest()...), routesBetween(i.rest()[0], i.rest()[1])...))()
+	i.upTo(election)
 }
 
-// powerOfAll leaves only what was synced. Two nodes must have everything: the third one comes back later.
-func (b *blow) powerOfAll() {
-	b.leads = true
-	for _, n := range b.nodes {
+// powerLossAll leaves only what was synced. Two nodes must have everything: the third one comes back later.
+func (i *injection) powerLossAll() {
+	i.leads = true
+	for _, n := range i.nodes {
 		n.failDisk()
 	}
-	for _, n := range b.nodes {
+	for _, n := range i.nodes {
 		n.kill()
 	}
-	for _, n := range b.rest() {
+	for _, n := range i.rest() {
 		n.reboot()
 	}
-	b.served()
-	b.victim.reboot()
+	i.awaitService()
+	i.victim.reboot()
 }
 
-func (b *blow) diskFails() {
-	b.victim.failDisk()
-	b.await("the node to end because of its disk", b.victim.ended)
-	b.outlast()
-	b.victim.reboot()
+func (i *injection) diskFails() {
+	i.victim.failDisk()
+	i.await("the node to end because of its disk", i.victim.ended)
+	i.awaitFailover()
+	i.victim.reboot()
 }
 
-func (b *blow) diskFrozen() {
-	b.victim.freeze()
-	b.outlast()
-	b.victim.thaw()
+func (i *injection) diskFrozen() {
+	i.victim.freeze()
+	i.awaitFailover()
+	i.victim.thaw()
 }
 
 // diskFull leaves no byte. The node may end, or go on in the files that it has reserved.
-func (b *blow) diskFull() {
-	n := b.victim
+func (i *injection) diskFull() {
+	n := i.victim
 	n.mayEnd = true
 	free := n.fill(0)
-	b.upTo(2 * noticeDisk)
-	b.outlast()
+	i.upTo(2 * noticeDisk)
+	i.awaitFailover()
 	free()
-	b.await("the node to end, or to see that it has room", func() bool {
-		return n.ended() || b.hasRoom(n)
+	i.await("the node to end, or to see that it has room", func() bool {
+		return n.ended() || i.hasRoom(n)
 	})
 	if n.ended() {
 		n.kill()
@@ -202,7 +208,7 @@ func (b *blow) diskFull() {
 	n.mayEnd = false
 }
 
-func (b *blow) hasRoom(n *node) bool {
+func (i *injection) hasRoom(n *node) bool {
 	for _, said := range n.status().Nodes {
 		if said.Name == n.name {
 			return !said.DiskLow
@@ -211,10 +217,10 @@ func (b *blow) hasRoom(n *node) bool {
 	return false
 }
 
-// emptied replaces a node by one with its name and an empty folder.
-func (b *blow) emptied() {
-	b.victim.kill()
-	b.must(os.RemoveAll(b.victim.DataDir))
-	b.outlast()
-	b.victim.join(b.rest()[0])
+// replaceWithEmpty replaces a node by one with its name and an empty folder.
+func (i *injection) replaceWithEmpty() {
+	i.victim.kill()
+	i.must(os.RemoveAll(i.victim.DataDir))
+	i.awaitFailover()
+	i.victim.join(i.rest()[0])
 }

@@ -51,7 +51,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	do := run
 	if *inside == "" {
-		do = enter
+		do = reexecInNamespaces
 	}
 	err := do(ctx)
 	if stop(); err != nil {
@@ -60,8 +60,8 @@ func main() {
 	}
 }
 
-// enter runs this program again in new namespaces. It keeps the logs if that fails.
-func enter(ctx context.Context) error {
+// reexecInNamespaces runs this program again in new namespaces. It keeps the logs if that fails.
+func reexecInNamespaces(ctx context.Context) error {
 	for _, tool := range []string{"ip", "unshare", "nsenter", "mount", "mkfs.ext4", "fsfreeze"} {
 		if _, err := exec.LookPath(tool); err != nil || os.Geteuid() != 0 {
 			return errors.New("this needs root, and the packages iproute2, util-linux and e2fsprogs")
@@ -81,26 +81,26 @@ func enter(ctx context.Context) error {
 }
 
 func run(ctx context.Context) (err error) {
-	deck, err := deal(*only)
+	deck, err := expandByWeight(*only)
 	if err != nil {
 		return err
 	}
 	*seed = cmp.Or(*seed, uint64(time.Now().Unix()))
 	fmt.Printf("%d faults, seed %d\n", *count, *seed)
-	s := &site{ctx: ctx, random: rand.New(rand.NewPCG(*seed, 0))}
+	s := &testbed{ctx: ctx, random: rand.New(rand.NewPCG(*seed, 0))}
 	defer s.close()
 	server, err := s.open(*inside)
 	if err != nil {
 		return err
 	}
-	codec := talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
-	if s.load, s.ctx, err = loadtest.BeginSteady(ctx, server, loadtest.Plan{Kind: "steady", InFlight: 8, Size: 128, Pace: *pace, Codec: codec}); err != nil {
+	codec := simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
+	if s.load, s.ctx, err = loadtest.StartBackground(ctx, server, loadtest.Plan{Kind: "steady", InFlight: 8, Size: 128, Pace: *pace, Codec: codec}); err != nil {
 		return err
 	}
-	t := tally{began: time.Now(), of: map[string]*outcomes{}}
+	t := tally{began: time.Now(), of: map[string]*faultStats{}}
 	for n := 1; n <= *count && err == nil; n++ {
 		f := deck[s.random.IntN(len(deck))]
-		if err = s.try(n, f, &t); err == nil && (n%compareEvery == 0 || n == *count) {
+		if err = s.inject(n, f, &t); err == nil && (n%compareEvery == 0 || n == *count) {
 			err = s.compare()
 		}
 		if err != nil {
@@ -121,8 +121,8 @@ func run(ctx context.Context) (err error) {
 	return err
 }
 
-// deal returns each of some faults as often as its weight says.
-func deal(names string) (deck []fault, err error) {
+// expandByWeight returns each of some faults as often as its weight says.
+func expandByWeight(names string) (deck []fault, err error) {
 	var known []string
 	for _, f := range faults {
 		if known = append(known, f.name); names == "" || slices.Contains(strings.Split(names, ","), f.name) {
@@ -140,17 +140,17 @@ func deal(names string) (deck []fault, err error) {
 // A tally has what is printed at the end.
 type tally struct {
 	began time.Time
-	of    map[string]*outcomes
+	of    map[string]*faultStats
 }
 
-// outcomes are those of one kind of fault.
-type outcomes struct {
+// faultStats are those of one kind of fault.
+type faultStats struct {
 	count, atLeader int
 	failovers       []time.Duration // the longest times without any acknowledgement
 }
 
-func (t *tally) add(name string, b *blow) {
-	o := cmp.Or(t.of[name], &outcomes{})
+func (t *tally) add(name string, b *injection) {
+	o := cmp.Or(t.of[name], &faultStats{})
 	t.of[name] = o
 	if o.count++; b.leads {
 		o.atLeader++
@@ -163,7 +163,7 @@ func (t *tally) add(name string, b *blow) {
 func (t *tally) print(copies int) {
 	const format = "%-14s %6v %10v %10v %8v %8v\n"
 	fmt.Printf(format, "fault", "count", "at leader", "failovers", "median", "worst")
-	row := func(name string, o *outcomes) {
+	row := func(name string, o *faultStats) {
 		var median, worst any = "", ""
 		if n := len(o.failovers); n > 0 {
 			slices.Sort(o.failovers)
@@ -171,11 +171,11 @@ func (t *tally) print(copies int) {
 		}
 		fmt.Printf(format, name, o.count, o.atLeader, len(o.failovers), median, worst)
 	}
-	all := &outcomes{}
+	all := &faultStats{}
 	for _, f := range faults {
 		if o := t.of[f.name]; o != nil {
 			row(f.name, o)
-			all = &outcomes{all.count + o.count, all.atLeader + o.atLeader, append(all.failovers, o.failovers...)}
+			all = &faultStats{all.count + o.count, all.atLeader + o.atLeader, append(all.failovers, o.failovers...)}
 		}
 	}
 	row("all", all)

@@ -37,7 +37,7 @@ var settings = []string{
 // A node is a server with its network namespace and its disk.
 type node struct {
 	loadtest.Server
-	site           *site
+	testbed        *testbed
 	name, ip       string
 	network, image string // files
 	disk           string // where the image is mounted
@@ -49,28 +49,28 @@ type node struct {
 	thaw    func() // does nothing unless its disk is frozen
 }
 
-func (s *site) newNode(dir string, number int) *node {
-	n := &node{site: s, name: fmt.Sprint("n", number), ip: fmt.Sprintf("10.0.%d.2", number), thaw: func() {}}
+func (tes *testbed) newNode(dir string, number int) *node {
+	n := &node{testbed: tes, name: fmt.Sprint("n", number), ip: fmt.Sprintf("10.0.%d.2", number), thaw: func() {}}
 	n.disk = filepath.Join(dir, n.name)
 	n.network, n.image, n.DataDir = n.disk+".net", n.disk+".img", filepath.Join(n.disk, "data")
 	n.Address, n.Internal = n.ip+":"+publicPort, "http://"+n.ip+":"+internalPort
 	n.URL = "ws://" + n.Address + "/connection/websocket"
 	router := fmt.Sprintf("10.0.%d.1", number)
-	s.must(os.WriteFile(n.network, nil, 0o600))
-	s.run("unshare", "--net="+n.network, "true")
-	s.feed(fmt.Sprintf("link add name %[1]s up type veth peer name eth0 netns %s\naddress add %s/24 dev %[1]s\n", n.name, n.network, router), "ip", "-batch", "-")
-	s.feed(fmt.Sprintf("link set lo up\nlink set eth0 up\naddress add %s/24 dev eth0\nroute add default via %s\n", n.ip, router),
+	tes.must(os.WriteFile(n.network, nil, 0o600))
+	tes.run("unshare", "--net="+n.network, "true")
+	tes.runWithInput(fmt.Sprintf("link add name %[1]s up type veth peer name eth0 netns %s\naddress add %s/24 dev %[1]s\n", n.name, n.network, router), "ip", "-batch", "-")
+	tes.runWithInput(fmt.Sprintf("link set lo up\nlink set eth0 up\naddress add %s/24 dev eth0\nroute add default via %s\n", n.ip, router),
 		"nsenter", "--net="+n.network, "ip", "-batch", "-")
-	s.run("mkfs.ext4", "-q", "-m", "0", n.image, diskSize)
+	tes.run("mkfs.ext4", "-q", "-m", "0", n.image, diskSize)
 	n.mount()
 	return n
 }
 
-func (n *node) mount() { n.site.run("mount", "--mkdir", "-o", "loop", n.image, n.disk) }
+func (n *node) mount() { n.testbed.run("mount", "--mkdir", "-o", "loop", n.image, n.disk) }
 
 // start starts the server, and does not wait for it.
 func (n *node) start() {
-	if n.site.err != nil {
+	if n.testbed.err != nil {
 		return
 	}
 	args := []string{"--net=" + n.network, *program, "serve", "--json", "--data-dir", n.DataDir, "--listen-ws", n.Address, "--listen-internal", n.ip + ":" + internalPort}
@@ -87,24 +87,24 @@ func (n *node) start() {
 	if err == nil {
 		err = cmd.Start()
 	}
-	if n.site.must(err); err != nil {
+	if n.testbed.must(err); err != nil {
 		return
 	}
 	n.process, n.done, n.mayEnd = cmd, done, false
 	go func() { // It ends with the process.
 		defer close(done)
 		for lines := bufio.NewScanner(said); lines.Scan(); {
-			_, _ = fmt.Fprintln(n.site.log, n.name, lines.Text()) // It only explains.
+			_, _ = fmt.Fprintln(n.testbed.log, n.name, lines.Text()) // It only explains.
 		}
-		n.site.note("%s has ended: %v", n.name, cmd.Wait())
+		n.testbed.note("%s has ended: %v", n.name, cmd.Wait())
 	}()
 }
 
 // join starts a node with an empty folder.
 func (n *node) join(member *node) {
 	var i httpapi.Invitation
-	n.site.await("an invitation", func() bool {
-		return member.Cluster(n.site.ctx, httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: member.ip + ":" + clusterPort}, &i) == nil
+	n.testbed.await("an invitation", func() bool {
+		return member.Cluster(n.testbed.ctx, httpapi.ClusterRequest{Do: httpapi.ClusterInvite, Listen: member.ip + ":" + clusterPort}, &i) == nil
 	})
 	n.invitation = i.Join
 	n.start()
@@ -112,7 +112,7 @@ func (n *node) join(member *node) {
 
 // status is zero if the node does not answer.
 func (n *node) status() (s cluster.Status) {
-	ctx, cancel := context.WithTimeout(n.site.ctx, askFor)
+	ctx, cancel := context.WithTimeout(n.testbed.ctx, askFor)
 	defer cancel()
 	if n.Cluster(ctx, httpapi.ClusterRequest{}, &s) != nil {
 		return cluster.Status{}
@@ -153,7 +153,7 @@ func (n *node) kill() {
 		return
 	}
 	if n.ended() && !n.mayEnd {
-		n.site.must(fmt.Errorf("%s has ended by itself: %v", n.name, n.process.ProcessState))
+		n.testbed.must(fmt.Errorf("%s has ended by itself: %v", n.name, n.process.ProcessState))
 	}
 	n.signal(syscall.SIGKILL)
 	<-n.done
@@ -167,18 +167,18 @@ func (n *node) failDisk() {
 	// An fsync that overlaps with the shutdown of ext4 may succeed although its data is dropped. No real power cut lets a program see that.
 	n.signal(syscall.SIGSTOP)
 	defer n.signal(syscall.SIGCONT)
-	n.site.await("the node to pause", n.paused)
+	n.testbed.await("the node to pause", n.paused)
 	root, err := os.Open(n.disk)
 	if err == nil {
 		err = errors.Join(unix.IoctlSetPointerInt(int(root.Fd()), shutdown, noLogFlush), root.Close())
 	}
-	n.site.must(err)
+	n.testbed.must(err)
 }
 
 // reboot starts a node whose disk has failed.
 func (n *node) reboot() {
 	n.kill()
-	n.site.run("umount", n.disk)
+	n.testbed.run("umount", n.disk)
 	n.mount()
 	n.start()
 }
@@ -187,7 +187,7 @@ func (n *node) reboot() {
 func (n *node) fill(left int64) (free func()) {
 	name := filepath.Join(n.disk, "ballast")
 	f, err := os.Create(name)
-	if n.site.must(err); err != nil {
+	if n.testbed.must(err); err != nil {
 		return func() {}
 	}
 	size := int64(0)
@@ -199,10 +199,10 @@ func (n *node) fill(left int64) (free func()) {
 		}
 	}
 	if left > 0 {
-		n.site.must(f.Truncate(size - left))
+		n.testbed.must(f.Truncate(size - left))
 	}
-	n.site.must(f.Close())
-	return func() { n.site.must(os.Remove(name)) }
+	n.testbed.must(f.Close())
+	return func() { n.testbed.must(os.Remove(name)) }
 }
 
 // freeze makes every write to the disk wait until thaw. A shell thaws it when its input ends, so also if this program is
@@ -213,12 +213,12 @@ func (n *node) freeze() {
 	in, inErr := cmd.StdinPipe()
 	out, outErr := cmd.StdoutPipe()
 	if err := errors.Join(inErr, outErr, cmd.Start()); err != nil {
-		n.site.must(err)
+		n.testbed.must(err)
 		return
 	}
 	_, _ = out.Read(make([]byte, 1)) // Wait says if it has failed.
 	n.thaw = func() {
 		n.thaw = func() {}
-		n.site.must(errors.Join(in.Close(), cmd.Wait()))
+		n.testbed.must(errors.Join(in.Close(), cmd.Wait()))
 	}
 }

@@ -51,12 +51,12 @@ type asker struct {
 	answers      []string
 	gaps         int // in the pieces of all of them
 
-	mu      sync.Mutex // guards the field below
-	hearing *hearing
+	mu     sync.Mutex // guards the field below
+	stream *answerStream
 }
 
-// A hearing is what a person has received since their last question.
-type hearing struct {
+// A answerStream is what a person has received since their last question.
+type answerStream struct {
 	asked    time.Time
 	first    time.Duration // until the first piece
 	pieces   []*pb.AnswerPiece
@@ -65,8 +65,8 @@ type hearing struct {
 	ends     int
 }
 
-// A volley is one question of each person, all at once.
-type volley struct {
+// A burst is one question of each person, all at once.
+type burst struct {
 	cpu     time.Duration
 	signals int
 	most    int // requests that were open at the model at once
@@ -80,24 +80,24 @@ func Assistant(ctx context.Context, s *loadtest.Server, p loadtest.Plan, model *
 	l := &assistantLoad{plan: p, server: s, model: model, run: rand.Uint32(), askers: make([]*asker, p.Users)}
 	defer l.close()
 	shown := p.Progress.Running("connecting", loadtest.JoinTimeout, nil)
-	if err := l.all(ctx, dialers, shown, l.meet); err != nil {
+	if err := l.forEach(ctx, dialers, shown, l.connect); err != nil {
 		return nil, err
 	}
 	r := &AssistantReport{Streams: p.Users, Pieces: p.Pieces}
-	if err := l.weigh(ctx, r); err != nil {
+	if err := l.measureMemory(ctx, r); err != nil {
 		return nil, err
 	}
-	short, err := l.volley(ctx, "short answers", 0)
+	short, err := l.runBurst(ctx, "short answers", 0)
 	if err != nil {
 		return nil, err
 	}
 	profiled := make(chan error, 1)
 	go func() { profiled <- l.profile(ctx) }() // It ends with the profile.
-	long, err := l.volley(ctx, "long answers", p.Pieces)
+	long, err := l.runBurst(ctx, "long answers", p.Pieces)
 	if err = errors.Join(err, <-profiled); err != nil {
 		return nil, err
 	}
-	if err := l.all(ctx, dialers, func() {}, l.reread); err != nil {
+	if err := l.forEach(ctx, dialers, func() {}, l.checkHistory); err != nil {
 		return nil, err
 	}
 	p.Progress.Clear()
@@ -110,8 +110,8 @@ func Assistant(ctx context.Context, s *loadtest.Server, p loadtest.Plan, model *
 	return report, err
 }
 
-// all does something for each person, for so many at once. Meanwhile it calls look again and again.
-func (l *assistantLoad) all(ctx context.Context, atOnce int, look func(), do func(ctx context.Context, n int) error) error {
+// forEach does something for each person, for so many at once. Meanwhile it calls look again and again.
+func (l *assistantLoad) forEach(ctx context.Context, atOnce int, look func(), do func(ctx context.Context, n int) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(atOnce)
 	done := make(chan error, 1)
@@ -136,9 +136,9 @@ func (l *assistantLoad) all(ctx context.Context, atOnce int, look func(), do fun
 	}
 }
 
-// meet connects a person, who agrees and opens the conversation.
-func (l *assistantLoad) meet(ctx context.Context, n int) error {
-	a := &asker{name: loadtest.UserName(n), hearing: &hearing{ended: make(chan struct{})}}
+// connect connects a person, who agrees and opens the conversation.
+func (l *assistantLoad) connect(ctx context.Context, n int) error {
+	a := &asker{name: loadtest.UserName(n), stream: &answerStream{ended: make(chan struct{})}}
 	token, err := l.server.Token(a.name)
 	if err != nil {
 		return err
@@ -146,7 +146,7 @@ func (l *assistantLoad) meet(ctx context.Context, n int) error {
 	ctx, cancel := context.WithTimeout(ctx, loadtest.JoinTimeout)
 	defer cancel()
 	if a.Client, err = client.Dial(ctx, client.Config{
-		URL: l.server.URL, Token: token, App: "kith load", Signal: a.hear, Event: func(_ string, e *pb.Event) { a.hear(e) },
+		URL: l.server.URL, Token: token, App: "kith load", Signal: a.receive, Event: func(_ string, e *pb.Event) { a.receive(e) },
 	}); err != nil {
 		return err
 	}
@@ -159,19 +159,19 @@ func (l *assistantLoad) meet(ctx context.Context, n int) error {
 	return err
 }
 
-// weigh measures the memory of endless answers while all of them stream, and stops them.
-func (l *assistantLoad) weigh(ctx context.Context, r *AssistantReport) error {
+// measureMemory measures the memory of endless answers while all of them stream, and stops them.
+func (l *assistantLoad) measureMemory(ctx context.Context, r *AssistantReport) error {
 	before, _, err := l.server.LiveBytes(ctx)
 	if err != nil {
 		return err
 	}
 	shown := l.plan.Progress.Running("endless answers", loadtest.Stragglers, nil)
-	if err := l.all(ctx, len(l.askers), shown, func(ctx context.Context, n int) error {
+	if err := l.forEach(ctx, len(l.askers), shown, func(ctx context.Context, n int) error {
 		a := l.askers[n]
 		if err := a.ask(ctx, l.run, "never stop"); err != nil {
 			return err
 		}
-		return loadtest.Until(ctx, "the first piece", func() bool { h := a.heard(); return len(h.pieces) > 0 || h.ends > 0 })
+		return loadtest.Until(ctx, "the first piece", func() bool { h := a.received(); return len(h.pieces) > 0 || h.ends > 0 })
 	}); err != nil {
 		return err
 	}
@@ -183,7 +183,7 @@ func (l *assistantLoad) weigh(ctx context.Context, r *AssistantReport) error {
 		return fmt.Errorf("%d answers stream at once, and not %d", open, len(l.askers))
 	}
 	r.BytesPerStream, r.RSS = (during-before)/float64(len(l.askers)), rss
-	if err := l.all(ctx, len(l.askers), shown, func(ctx context.Context, n int) error {
+	if err := l.forEach(ctx, len(l.askers), shown, func(ctx context.Context, n int) error {
 		a := l.askers[n]
 		stop := &pb.StopAnswerRequest{ConversationId: a.conversation, Question: a.questions[len(a.questions)-1]}
 		if err := a.Call(ctx, "Assistants.Stop", stop, &pb.StopAnswerResponse{}); err != nil {
@@ -196,15 +196,15 @@ func (l *assistantLoad) weigh(ctx context.Context, r *AssistantReport) error {
 	return loadtest.Until(ctx, "the end of the stopped requests at the model", func() bool { return l.model.Open() == 0 })
 }
 
-// volley lets everybody ask for an answer of so many pieces after the first.
-func (l *assistantLoad) volley(ctx context.Context, what string, pieces int) (v volley, err error) {
+// runBurst lets everybody ask for an answer of so many pieces after the first.
+func (l *assistantLoad) runBurst(ctx context.Context, what string, pieces int) (v burst, err error) {
 	before, err := l.server.Usage(ctx)
 	if err != nil {
 		return v, err
 	}
 	takes, want := time.Duration(pieces+1)*l.plan.Pace, counted(pieces)
 	shown := l.plan.Progress.Running(what, takes, nil)
-	if err := l.all(ctx, len(l.askers), func() { shown(); v.most = max(v.most, l.model.Open()) }, func(ctx context.Context, n int) error {
+	if err := l.forEach(ctx, len(l.askers), func() { shown(); v.most = max(v.most, l.model.Open()) }, func(ctx context.Context, n int) error {
 		if err := l.askers[n].ask(ctx, l.run, fmt.Sprint("count to ", pieces)); err != nil {
 			return err
 		}
@@ -215,7 +215,7 @@ func (l *assistantLoad) volley(ctx context.Context, what string, pieces int) (v 
 	after, err := l.server.Usage(ctx)
 	v.cpu, v.first = after.CPU-before.CPU, hdrhistogram.New(1, time.Hour.Microseconds(), 3)
 	for _, a := range l.askers {
-		if h := a.heard(); len(h.pieces) > 0 {
+		if h := a.received(); len(h.pieces) > 0 {
 			v.signals += len(h.pieces)
 			_ = v.first.RecordValue(min(h.first, time.Hour).Microseconds()) // It is in the range.
 		}
@@ -230,8 +230,8 @@ func (l *assistantLoad) profile(ctx context.Context) error {
 	return l.server.Profile(ctx, l.plan.Profile, max(time.Second, time.Duration(l.plan.Pieces)*l.plan.Pace))
 }
 
-// reread checks that the history has one answer to each question: the one that the person has received.
-func (l *assistantLoad) reread(ctx context.Context, n int) error {
+// checkHistory checks that the history has one answer to each question: the one that the person has received.
+func (l *assistantLoad) checkHistory(ctx context.Context, n int) error {
 	a, page := l.askers[n], &pb.HistoryResponse{}
 	if err := a.Call(ctx, "Messages.History", &pb.HistoryRequest{ConversationId: a.conversation}, page); err != nil {
 		return err
@@ -267,7 +267,7 @@ func counted(n int) string {
 
 func (a *asker) ask(ctx context.Context, run uint32, text string) error {
 	a.mu.Lock()
-	a.hearing = &hearing{asked: time.Now(), ended: make(chan struct{})}
+	a.stream = &answerStream{asked: time.Now(), ended: make(chan struct{})}
 	a.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, loadtest.Stragglers)
 	defer cancel()
@@ -280,11 +280,11 @@ func (a *asker) ask(ctx context.Context, run uint32, text string) error {
 	return err
 }
 
-// hear takes an event or a signal. One that cannot be decoded is missed by check.
-func (a *asker) hear(e *pb.Event) {
+// receive takes an event or a signal. One that cannot be decoded is missed by check.
+func (a *asker) receive(e *pb.Event) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	switch h, piece, message := a.hearing, (&pb.AnswerPiece{}), (&pb.MessageSent{}); {
+	switch h, piece, message := a.stream, (&pb.AnswerPiece{}), (&pb.MessageSent{}); {
 	case e.Type == answerPiece && piece.UnmarshalVT(e.Body) == nil:
 		if h.pieces = append(h.pieces, piece); len(h.pieces) == 1 {
 			h.first = time.Since(h.asked)
@@ -298,22 +298,22 @@ func (a *asker) hear(e *pb.Event) {
 	}
 }
 
-func (a *asker) heard() hearing {
+func (a *asker) received() answerStream {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return *a.hearing
+	return *a.stream
 }
 
 // await waits for the end of the answer, and checks it.
-func (a *asker) await(ctx context.Context, patience time.Duration, ending pb.Generated_Ending, right func(text string) bool) error {
+func (a *asker) await(ctx context.Context, timeout time.Duration, ending pb.Generated_Ending, right func(text string) bool) error {
 	select {
-	case <-a.heard().ended:
-	case <-time.After(patience):
-		return fmt.Errorf("the answer has not ended after %v", patience)
+	case <-a.received().ended:
+	case <-time.After(timeout):
+		return fmt.Errorf("the answer has not ended after %v", timeout)
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	text, gaps, err := a.heard().check(a.questions[len(a.questions)-1], ending)
+	text, gaps, err := a.received().check(a.questions[len(a.questions)-1], ending)
 	a.gaps += gaps
 	if a.answers = append(a.answers, text); err == nil && !right(text) {
 		return fmt.Errorf("the answer %.80q is not what the model has said", text)
@@ -323,16 +323,16 @@ func (a *asker) await(ctx context.Context, patience time.Duration, ending pb.Gen
 
 // check returns the text of an answer that has ended as one labelled message, in which each piece stands at its offset, once
 // and in order. A gap is counted and is no fault, because signals may be lost. The stand-in's texts are ASCII, so offsets count bytes.
-func (h hearing) check(question uint64, ending pb.Generated_Ending) (text string, gaps int, _ error) {
-	if len(h.messages) != 1 || h.ends != 1 {
-		return "", 0, fmt.Errorf("the answer has %d messages and has ended %d times", len(h.messages), h.ends)
+func (s answerStream) check(question uint64, ending pb.Generated_Ending) (text string, gaps int, _ error) {
+	if len(s.messages) != 1 || s.ends != 1 {
+		return "", 0, fmt.Errorf("the answer has %d messages and has ended %d times", len(s.messages), s.ends)
 	}
-	label, at := h.messages[0].Generated, 0
+	label, at := s.messages[0].Generated, 0
 	if label.GetEnding() != ending {
 		return "", 0, fmt.Errorf("the answer has ended as %v, and not as %v", label.GetEnding(), ending)
 	}
-	text = h.messages[0].Content.GetText().GetText()
-	for _, p := range h.pieces {
+	text = s.messages[0].Content.GetText().GetText()
+	for _, p := range s.pieces {
 		there := text[min(int(p.Offset), len(text)):]
 		outgrown := label.More && strings.HasPrefix(p.Text, there) // The message has only the beginning of an endless answer.
 		if p.Question != question || p.Attempt != 1 || int(p.Offset) < at || !strings.HasPrefix(there, p.Text) && !outgrown {

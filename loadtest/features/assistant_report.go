@@ -24,7 +24,7 @@ type AssistantReport struct {
 	RSS            uint64  `json:"server_rss_bytes"`      // while all stream
 }
 
-func (r *AssistantReport) compare(short, long volley) {
+func (r *AssistantReport) compare(short, long burst) {
 	n := float64(r.Streams)
 	r.AtOnce, r.Signals = long.most, float64(long.signals)/n
 	r.CPUPerShort, r.CPUPerLong = loadtest.Micros(short.cpu)/n, loadtest.Micros(long.cpu)/n
@@ -41,8 +41,8 @@ func (*AssistantReport) Checked() string {
 func (r *AssistantReport) Figures(all *result.Figures) {
 	all.Row("answers", result.Count("streams", "each of stopped, short and long", r.Streams), result.Count("at_once", "at once", r.AtOnce))
 	all.Row("signals", result.Fact("signals_per_answer", "per long answer", r.Signals, result.Things), result.Cost("gaps", "gaps", float64(r.Gaps), result.Things))
-	all.Row("server CPU", result.CPU("cpu_per_short_answer", "per short answer", r.CPUPerShort).OnTop("server CPU per short answer"),
-		result.CPU("cpu_per_long_answer", "per long answer", r.CPUPerLong), result.CPU("cpu_per_piece", "per piece", r.CPUPerPiece).OnTop("server CPU per piece"))
+	all.Row("server CPU", result.CPU("cpu_per_short_answer", "per short answer", r.CPUPerShort).AsHeadline("server CPU per short answer"),
+		result.CPU("cpu_per_long_answer", "per long answer", r.CPUPerLong), result.CPU("cpu_per_piece", "per piece", r.CPUPerPiece).AsHeadline("server CPU per piece"))
 	all.Row("server memory", result.Cost("memory", "while all stream", float64(r.RSS), result.Bytes),
-		result.Cost("memory_per_stream", "heap and stacks per stream", r.BytesPerStream, result.Bytes).OnTop("memory per stream"))
+		result.Cost("memory_per_stream", "heap and stacks per stream", r.BytesPerStream, result.Bytes).AsHeadline("memory per stream"))
 }

@@ -8,22 +8,22 @@ import (
 	"kith/actors/pb"
 )
 
-func TestALoadOfAnswersFindsPiecesThatDoNotSpellOneMessage(t *testing.T) {
+func TestAnswerStream_DetectsInconsistentChunks(t *testing.T) {
 	for name, c := range map[string]struct {
-		spoil func(h *hearing)
+		spoil func(h *answerStream)
 		want  string
 	}{
-		"nothing":        {func(*hearing) {}, "0 gaps, <nil>"},
-		"a long answer":  {func(h *hearing) { h.messages[0].Generated.More, h.pieces[1].Text = true, "two three four" }, "0 gaps, <nil>"},
-		"a lost piece":   {func(h *hearing) { h.pieces = h.pieces[1:] }, "1 gaps, <nil>"},
-		"a piece twice":  {func(h *hearing) { h.pieces = append(h.pieces, h.pieces[1]) }, "not in its message"},
-		"a wrong piece":  {func(h *hearing) { h.pieces[1].Text = "too " }, "not in its message"},
-		"a new attempt":  {func(h *hearing) { h.pieces[1].Attempt = 2 }, "not in its message"},
-		"two messages":   {func(h *hearing) { h.messages = append(h.messages, h.messages[0]) }, "2 messages"},
-		"no label":       {func(h *hearing) { h.messages[0].Generated = nil }, "has ended as"},
-		"too few pieces": {func(h *hearing) { h.messages[0].Content.GetText().Text += counted(MaxPieces) }, "1 gaps, <nil>"},
+		"nothing":        {func(*answerStream) {}, "0 gaps, <nil>"},
+		"a long answer":  {func(h *answerStream) { h.messages[0].Generated.More, h.pieces[1].Text = true, "two three four" }, "0 gaps, <nil>"},
+		"a lost piece":   {func(h *answerStream) { h.pieces = h.pieces[1:] }, "1 gaps, <nil>"},
+		"a piece twice":  {func(h *answerStream) { h.pieces = append(h.pieces, h.pieces[1]) }, "not in its message"},
+		"a wrong piece":  {func(h *answerStream) { h.pieces[1].Text = "too " }, "not in its message"},
+		"a new attempt":  {func(h *answerStream) { h.pieces[1].Attempt = 2 }, "not in its message"},
+		"two messages":   {func(h *answerStream) { h.messages = append(h.messages, h.messages[0]) }, "2 messages"},
+		"no label":       {func(h *answerStream) { h.messages[0].Generated = nil }, "has ended as"},
+		"too few pieces": {func(h *answerStream) { h.messages[0].Content.GetText().Text += counted(MaxPieces) }, "1 gaps, <nil>"},
 	} {
-		h := &hearing{
+		h := &answerStream{
 			ends: 1, pieces: []*pb.AnswerPiece{{Question: 7, Attempt: 1, Text: "one "}, {Question: 7, Attempt: 1, Offset: 4, Text: "two "}},
 			messages: []*pb.MessageSent{{
 				Generated: &pb.Generated{Ending: pb.Generated_COMPLETE}, Content: pb.TextContent("one two three"),

@@ -42,14 +42,14 @@ type filesLoad struct {
 	plan    loadtest.Plan
 	server  *loadtest.Server
 	samples *samples
-	couples []*couple
-	probe   *couple // sends only texts
+	pairs   []*userPair
+	probe   *userPair // sends only texts
 	run     uint32
 	next    atomic.Uint64 // the number of the last file
 }
 
-// A couple is a sender and a recipient.
-type couple struct {
+// A userPair is a sender and a recipient.
+type userPair struct {
 	clients      [2]*client.Client
 	tokens       [2]string
 	conversation uint64
@@ -81,19 +81,19 @@ func Files(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.
 	}
 	defer l.close()
 	for i := range p.Users/2 + 1 {
-		if err := l.meet(ctx, i); err != nil {
+		if err := l.connectPair(ctx, i); err != nil {
 			return nil, err
 		}
 	}
-	l.probe = l.couples[0]
-	if _, err := l.round(ctx, "warming up", p.Warmup, l.couples[1:]); err != nil {
+	l.probe = l.pairs[0]
+	if _, err := l.round(ctx, "warming up", p.Warmup, l.pairs[1:]); err != nil {
 		return nil, err
 	}
 	quiet, err := l.round(ctx, "only texts", p.Warmup, nil)
 	if err != nil {
 		return nil, err
 	}
-	busy, err := l.round(ctx, "measuring", p.Duration, l.couples[1:])
+	busy, err := l.round(ctx, "measuring", p.Duration, l.pairs[1:])
 	if err != nil {
 		return nil, err
 	}
@@ -106,10 +106,10 @@ func Files(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.
 	return r, err
 }
 
-// meet connects the nth couple and opens its conversation.
-func (l *filesLoad) meet(ctx context.Context, n int) (err error) {
-	c := &couple{arrived: make(chan *pb.Event, 1)}
-	l.couples = append(l.couples, c)
+// connectPair connects the nth couple and opens its conversation.
+func (l *filesLoad) connectPair(ctx context.Context, n int) (err error) {
+	c := &userPair{arrived: make(chan *pb.Event, 1)}
+	l.pairs = append(l.pairs, c)
 	names := [2]string{loadtest.UserName(2 * n), loadtest.UserName(2*n + 1)}
 	ctx, cancel := context.WithTimeout(ctx, loadtest.JoinTimeout)
 	defer cancel()
@@ -139,7 +139,7 @@ func (l *filesLoad) meet(ctx context.Context, n int) (err error) {
 }
 
 func (l *filesLoad) close() {
-	for _, c := range l.couples {
+	for _, c := range l.pairs {
 		for _, connection := range c.clients {
 			if connection != nil {
 				connection.Close()
@@ -152,7 +152,7 @@ func (l *filesLoad) close() {
 func (l *filesLoad) fill(ctx context.Context) error {
 	var begun atomic.Int64
 	shown := l.plan.Progress.Stage("filling", l.plan.Stored)
-	return together(ctx, fillers, func(ctx context.Context, i int) (err error) {
+	return runParallel(ctx, fillers, func(ctx context.Context, i int) (err error) {
 		token := ""
 		for own, n := 0, begun.Add(1); err == nil && n <= int64(l.plan.Stored); own, n = own+1, begun.Add(1) {
 			if own%filesOfFiller == 0 {
@@ -173,7 +173,7 @@ func (l *filesLoad) fill(ctx context.Context) error {
 func (l *filesLoad) number() uint64 { return uint64(l.run)<<32 + l.next.Add(1) }
 
 // round lets couples begin files for some time, and waits for the last ones.
-func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, couples []*couple) (r *round, err error) {
+func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, couples []*userPair) (r *round, err error) {
 	histogram := func() *hdrhistogram.Histogram { return hdrhistogram.New(1, longestTransfer.Microseconds(), 3) }
 	r = &round{upload: histogram(), download: histogram(), text: histogram()}
 	if r.before, err = l.server.Usage(ctx); err != nil {
@@ -183,16 +183,16 @@ func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, cou
 	var working atomic.Int64
 	working.Store(int64(len(couples)))
 	going := func() bool { return time.Since(began) < d || working.Load() > 0 }
-	err = together(ctx, len(couples)+2, func(ctx context.Context, i int) (err error) {
+	err = runParallel(ctx, len(couples)+2, func(ctx context.Context, i int) (err error) {
 		switch i - len(couples) {
 		case 0:
 			return l.chat(ctx, r, going)
 		case 1:
-			return l.watch(ctx, r, going, shown)
+			return l.trackPeakMemory(ctx, r, going, shown)
 		}
 		defer working.Add(-1)
 		for err == nil && time.Since(began) < d {
-			err = l.pass(ctx, r, couples[i])
+			err = l.transfer(ctx, r, couples[i])
 		}
 		return err
 	})
@@ -214,8 +214,8 @@ func (l *filesLoad) chat(ctx context.Context, r *round, going func() bool) error
 	return nil
 }
 
-// watch finds the most memory that the server takes.
-func (l *filesLoad) watch(ctx context.Context, r *round, going func() bool, shown func()) error {
+// trackPeakMemory finds the most memory that the server takes.
+func (l *filesLoad) trackPeakMemory(ctx context.Context, r *round, going func() bool, shown func()) error {
 	s := *l.server
 	if s.PID != 0 {
 		s.Internal = "" // The kernel's answer costs the server nothing.
@@ -231,8 +231,8 @@ func (l *filesLoad) watch(ctx context.Context, r *round, going func() bool, show
 	return nil
 }
 
-// pass takes one file from a sender to a recipient.
-func (l *filesLoad) pass(ctx context.Context, r *round, c *couple) error {
+// transfer takes one file from a sender to a recipient.
+func (l *filesLoad) transfer(ctx context.Context, r *round, c *userPair) error {
 	n, began := l.number(), time.Now()
 	ref, err := client.Upload(ctx, l.server.HTTP, c.tokens[0], "load", l.samples.bytes, l.samples.open(n))
 	if err != nil {
@@ -240,7 +240,7 @@ func (l *filesLoad) pass(ctx context.Context, r *round, c *couple) error {
 	}
 	r.note(r.upload, began)
 	content := &pb.Content{Type: &pb.Content_File{File: &pb.File{Media: &pb.Media{Ref: ref}}}}
-	if l.plan.Pictures {
+	if l.plan.Images {
 		content.Type = &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: ref}}}
 	}
 	e, err := c.send(ctx, content)
@@ -258,14 +258,14 @@ func (l *filesLoad) pass(ctx context.Context, r *round, c *couple) error {
 	if err := errors.Join(compare(body, l.samples.open(n)), body.Close()); err != nil {
 		return fmt.Errorf("the file %s is not what was uploaded: %w", ref, err)
 	}
-	if r.note(r.download, began); l.plan.Pictures {
+	if r.note(r.download, began); l.plan.Images {
 		return l.thumbnail(ctx, c, place)
 	}
 	return nil
 }
 
 // thumbnail fetches what a chat shows of a picture.
-func (l *filesLoad) thumbnail(ctx context.Context, c *couple, place string) error {
+func (l *filesLoad) thumbnail(ctx context.Context, c *userPair, place string) error {
 	body, err := client.Fetch(ctx, l.server.HTTP, c.tokens[1], place+"&size=small")
 	if err != nil {
 		return fmt.Errorf("fetch a thumbnail: %w", err)
@@ -281,21 +281,21 @@ func (l *filesLoad) thumbnail(ctx context.Context, c *couple, place string) erro
 }
 
 // send sends a message, and returns it when the recipient has it.
-func (c *couple) send(ctx context.Context, content *pb.Content) (*pb.Event, error) {
+func (p *userPair) send(ctx context.Context, content *pb.Content) (*pb.Event, error) {
 	ctx, cancel := context.WithTimeout(ctx, loadtest.Stragglers)
 	defer cancel()
 	sent := &pb.SendResponse{}
-	if err := c.clients[0].Call(ctx, "Messages.Send", &pb.SendRequest{ConversationId: c.conversation, Content: content}, sent); err != nil {
+	if err := p.clients[0].Call(ctx, "Messages.Send", &pb.SendRequest{ConversationId: p.conversation, Content: content}, sent); err != nil {
 		return nil, fmt.Errorf("send a message: %w", err)
 	}
 	select {
-	case e := <-c.arrived:
+	case e := <-p.arrived:
 		if e.Seq != sent.Seq {
-			return nil, fmt.Errorf("message %d of conversation %d has arrived instead of %d", e.Seq, c.conversation, sent.Seq)
+			return nil, fmt.Errorf("message %d of conversation %d has arrived instead of %d", e.Seq, p.conversation, sent.Seq)
 		}
 		return e, nil
 	case <-ctx.Done():
-		return nil, fmt.Errorf("message %d of conversation %d has not arrived: %w", sent.Seq, c.conversation, context.Cause(ctx))
+		return nil, fmt.Errorf("message %d of conversation %d has not arrived: %w", sent.Seq, p.conversation, context.Cause(ctx))
 	}
 }
 
@@ -306,8 +306,8 @@ func (r *round) note(h *hdrhistogram.Histogram, began time.Time) {
 	_ = h.RecordValue(took.Microseconds()) // It is within the range.
 }
 
-// together calls do n times at once, and waits for all. The first error ends the others.
-func together(ctx context.Context, n int, do func(ctx context.Context, i int) error) error {
+// runParallel calls do n times at once, and waits for all. The first error ends the others.
+func runParallel(ctx context.Context, n int, do func(ctx context.Context, i int) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var all sync.WaitGroup

@@ -50,10 +50,10 @@ func (*FilesReport) Checked() string {
 // Figures implements loadtest.Details.
 func (r *FilesReport) Figures(all *result.Figures) {
 	all.Row("files", result.Count("files", "", r.Files), result.Fact("file_size", "each of", float64(r.FileBytes), result.Bytes))
-	all.Row("rate", result.Gain("rate", "files", r.Rate, result.PerSecond).OnTop("files"),
-		result.Gain("throughput", "in each direction", r.BytesPerSecond, result.BytesPerSecond).OnTop("in each direction"))
+	all.Row("rate", result.Gain("rate", "files", r.Rate, result.PerSecond).AsHeadline("files"),
+		result.Gain("throughput", "in each direction", r.BytesPerSecond, result.BytesPerSecond).AsHeadline("in each direction"))
 	perFile := result.Known(r.CPUPerFile)
-	all.Row("server CPU", result.Cost("cpu_per_file", "per file", perFile, result.Milliseconds).OnTop("server CPU per file"),
+	all.Row("server CPU", result.Cost("cpu_per_file", "per file", perFile, result.Milliseconds).AsHeadline("server CPU per file"),
 		result.Cost("cpu_per_mib", "per MiB", perFile*(1<<20)/float64(r.FileBytes), result.Milliseconds))
 	all.Row("server memory", result.Cost("quiet_memory", "before", result.Known(r.QuietRSS), result.Bytes),
 		result.Cost("memory", "at most", result.Known(r.PeakRSS), result.Bytes))

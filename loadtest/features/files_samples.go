@@ -19,16 +19,16 @@ const leastWidth, mostWidth = 16, 8000
 // samples are the files of a load. Each is made from its number, once for the upload and once for the
 // comparison, so the load keeps none in memory.
 type samples struct {
-	bytes   int64
-	picture []byte // nil: they are documents
-	table   int    // where the picture's table of quantization ends
+	bytes int64
+	photo []byte // nil: they are documents
+	table int    // where the picture's table of quantization ends
 }
 
 func newSamples(p loadtest.Plan) (*samples, error) {
 	switch {
-	case !p.Pictures && p.Size < 1:
+	case !p.Images && p.Size < 1:
 		return nil, errors.New("a file needs at least one byte")
-	case !p.Pictures:
+	case !p.Images:
 		return &samples{bytes: int64(p.Size)}, nil
 	case p.Width < leastWidth || p.Width > mostWidth:
 		return nil, fmt.Errorf("a picture cannot be %d pixels wide; it must be from %d to %d", p.Width, leastWidth, mostWidth)
@@ -47,17 +47,17 @@ func newSamples(p loadtest.Plan) (*samples, error) {
 		return nil, err
 	}
 	const tableEnd = len("\xff\xdb") + 2 + 1 + 64 // The marker, the length, the table's number and its values.
-	return &samples{bytes: int64(file.Len()), picture: file.Bytes(), table: bytes.Index(file.Bytes(), []byte("\xff\xdb")) + tableEnd}, nil
+	return &samples{bytes: int64(file.Len()), photo: file.Bytes(), table: bytes.Index(file.Bytes(), []byte("\xff\xdb")) + tableEnd}, nil
 }
 
 // open returns a file. A picture has its number in the last values of its table, which the server cannot
 // remove as it would a comment.
 func (s *samples) open(n uint64) io.Reader {
-	if s.picture == nil {
+	if s.photo == nil {
 		return noise(n, s.bytes)
 	}
 	digits := fmt.Appendf(nil, "%016x", n)
-	return io.MultiReader(bytes.NewReader(s.picture[:s.table-len(digits)]), bytes.NewReader(digits), bytes.NewReader(s.picture[s.table:]))
+	return io.MultiReader(bytes.NewReader(s.photo[:s.table-len(digits)]), bytes.NewReader(digits), bytes.NewReader(s.photo[s.table:]))
 }
 
 // noise returns bytes that depend only on a number. They begin with it, and so not as a picture or a sound does.

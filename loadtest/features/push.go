@@ -117,9 +117,9 @@ func (l *pushLoad) prepare(ctx context.Context, service string) error {
 		{"opening dialogs", users * (l.plan.Dialogs - 1), func(n int) error {
 			writer := 2*users + 1 + n%(l.plan.Dialogs-1)
 			id, err := l.open(ctx, writer, n/(l.plan.Dialogs-1))
-			return errors.Join(err, l.say(ctx, writer, id))
+			return errors.Join(err, l.send(ctx, writer, id))
 		}},
-		{"gathering", 2 * users / l.perMessage(), func(n int) error { return l.gather(ctx, n*l.perMessage()) }},
+		{"gathering", 2 * users / l.perMessage(), func(n int) error { return l.createConversation(ctx, n*l.perMessage()) }},
 		{"registering", users, func(n int) error {
 			address := &pb.PushAddress{
 				Provider: pb.PushAddress_WEB_PUSH, Token: fmt.Sprint(service, "/", n), P256Dh: encode(key.PublicKey().Bytes()), Auth: encode(make([]byte, 16)),
@@ -166,13 +166,13 @@ func (l *pushLoad) open(ctx context.Context, a, b int) (uint64, error) {
 	return opened.ConversationId, err
 }
 
-func (l *pushLoad) say(ctx context.Context, writer int, to uint64) error {
+func (l *pushLoad) send(ctx context.Context, writer int, to uint64) error {
 	content := pb.TextContent("Shall we meet at the harbour at seven?")
 	return l.people[writer].Call(ctx, "Messages.Send", &pb.SendRequest{RequestId: rand.Text(), ConversationId: to, Content: content}, &pb.SendResponse{})
 }
 
-// gather makes the conversation in which the first writer reaches a receiver or, in a group, also the next ones.
-func (l *pushLoad) gather(ctx context.Context, first int) (err error) {
+// createConversation makes the conversation in which the first writer reaches a receiver or, in a group, also the next ones.
+func (l *pushLoad) createConversation(ctx context.Context, first int) (err error) {
 	writer := 2 * l.plan.Users
 	if l.plan.Members == 0 {
 		l.writesTo[first], err = l.open(ctx, writer, first)
@@ -214,7 +214,7 @@ func (l *pushLoad) measure(ctx context.Context, r *PushRound, first, rounds int)
 	for range rounds {
 		owed := l.allPushes.Load() + int64(users-first)
 		if err := l.each(ctx, "sending", users/each, time.Second*time.Duration(each)/time.Duration(l.plan.Rate), func(n int) error {
-			return l.say(ctx, 2*users, l.writesTo[first+n*each])
+			return l.send(ctx, 2*users, l.writesTo[first+n*each])
 		}); err != nil {
 			return err
 		}
@@ -235,7 +235,7 @@ func (*PushReport) Checked() string {
 // Figures implements loadtest.Details.
 func (r *PushReport) Figures(all *result.Figures) {
 	round := func(name, row string, of PushRound) {
-		all.Row(row, result.CPU("cpu_"+name, "CPU per receiver", of.CPU).OnTop("CPU: "+row), result.Cost("fsyncs_"+name, "fsyncs", of.Fsyncs, result.Things))
+		all.Row(row, result.CPU("cpu_"+name, "CPU per receiver", of.CPU).AsHeadline("CPU: "+row), result.Cost("fsyncs_"+name, "fsyncs", of.Fsyncs, result.Things))
 	}
 	all.Row("pushes", result.Count("pushes", "", r.Pushes))
 	round("without_token", "without a token", r.Without)

@@ -41,8 +41,8 @@ var cities = [...][2]float64{
 	{3.14, 101.69}, {24.69, 46.72}, {33.32, 44.40}, {-33.45, -70.66}, {40.42, -3.70}, {43.68, -79.40}, {-1.29, 36.82}, {-33.88, 151.20}, {52.52, 13.40}, {59.93, 30.33},
 }
 
-// A crowd is the people of a load of people nearby. Each is known by their index.
-type crowd struct {
+// A nearbyLoad is the people of a load of people nearby. Each is known by their index.
+type nearbyLoad struct {
 	*server
 	rand  *rand.Rand
 	cells []geo.Area // in which they are
@@ -55,21 +55,21 @@ func Nearby(ctx context.Context, p loadtest.Plan, version string) (*loadtest.Rep
 	return onServer(ctx, p, version, func(server *server, report *loadtest.Report) error {
 		r := &NearbyReport{}
 		report.Details = r
-		c := &crowd{server: server, rand: rand.New(rand.NewPCG(1, 1))}
+		c := &nearbyLoad{server: server, rand: rand.New(rand.NewPCG(1, 1))}
 		return c.measure(ctx, r)
 	})
 }
 
-func (c *crowd) measure(ctx context.Context, r *NearbyReport) (err error) {
-	p := c.plan
+func (l *nearbyLoad) measure(ctx context.Context, r *NearbyReport) (err error) {
+	p := l.plan
 	inCities := p.Users - p.Stadium
-	if _, err = c.fill(ctx, FewSharers); err != nil {
+	if _, err = l.fill(ctx, FewSharers); err != nil {
 		return err
 	}
-	if r.FindAmongFew, err = c.find(ctx, "lists among few", 0, FewSharers); err != nil {
+	if r.FindAmongFew, err = l.find(ctx, "lists among few", 0, FewSharers); err != nil {
 		return err
 	}
-	if r.CPUPerShow, err = c.fill(ctx, p.Users); err != nil {
+	if r.CPUPerShow, err = l.fill(ctx, p.Users); err != nil {
 		return err
 	}
 	stop, err := profileSelf(p.Profile)
@@ -77,34 +77,34 @@ func (c *crowd) measure(ctx context.Context, r *NearbyReport) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, stop()) }()
-	if r.FindInCities, err = c.find(ctx, "lists in cities", 0, inCities); err != nil {
+	if r.FindInCities, err = l.find(ctx, "lists in cities", 0, inCities); err != nil {
 		return err
 	}
-	if r.FindInStadium, err = c.find(ctx, "lists in stadium", inCities, p.Users); err != nil {
+	if r.FindInStadium, err = l.find(ctx, "lists in stadium", inCities, p.Users); err != nil {
 		return err
 	}
-	return c.move(ctx, r)
+	return l.move(ctx, r)
 }
 
 // fill lets more people agree and show themselves, until there are so many. It returns the CPU time for each, in µs.
-func (c *crowd) fill(ctx context.Context, people int) (float64, error) {
-	had := len(c.cells)
+func (l *nearbyLoad) fill(ctx context.Context, people int) (float64, error) {
+	had := len(l.cells)
 	for i := had; i < people; i++ {
 		city, spread := cities[0], float64(cityMetres)
-		if i >= c.plan.Users-c.plan.Stadium {
+		if i >= l.plan.Users-l.plan.Stadium {
 			spread = 0
 		} else if i >= FewSharers {
-			city = cities[i%c.plan.Cities]
+			city = cities[i%l.plan.Cities]
 		}
 		const metresPerDegree = 111_195
-		north, east := c.rand.NormFloat64()*spread/metresPerDegree, c.rand.NormFloat64()*spread/metresPerDegree
-		c.cells = append(c.cells, geo.At(geo.Point{Lat: city[0] + north, Lng: city[1] + east/math.Cos(city[0]*math.Pi/180)}, geo.Finest))
+		north, east := l.rand.NormFloat64()*spread/metresPerDegree, l.rand.NormFloat64()*spread/metresPerDegree
+		l.cells = append(l.cells, geo.At(geo.Point{Lat: city[0] + north, Lng: city[1] + east/math.Cos(city[0]*math.Pi/180)}, geo.Finest))
 	}
-	used, err := c.cpuOf(ctx, func() error {
-		return c.each(ctx, "showing people", callers, people-had, func(n int) error {
-			_, err := c.call(had+n, &pb.GiveConsentRequest{Purpose: "nearby", Version: 1})
+	used, err := l.cpuOf(ctx, func() error {
+		return l.each(ctx, "showing people", callers, people-had, func(n int) error {
+			_, err := l.call(had+n, &pb.GiveConsentRequest{Purpose: "nearby", Version: 1})
 			if err == nil {
-				_, err = c.call(had+n, &pb.ShowNearbyRequest{Cell: c.cells[had+n].String()})
+				_, err = l.call(had+n, &pb.ShowNearbyRequest{Cell: l.cells[had+n].String()})
 			}
 			return err
 		})
@@ -114,15 +114,15 @@ func (c *crowd) fill(ctx context.Context, people int) (float64, error) {
 
 // find asks for first pages, one at a time, as people of a range who are drawn by chance. It checks them afterwards, so
 // that this does not count.
-func (c *crowd) find(ctx context.Context, what string, from, to int) (r FindReport, err error) {
+func (l *nearbyLoad) find(ctx context.Context, what string, from, to int) (r FindReport, err error) {
 	var viewers []int
 	var pages [][]byte
 	times := hdrhistogram.New(1, time.Minute.Microseconds(), 3)
-	shown := c.plan.Progress.Stage(what, c.plan.Finds)
+	shown := l.plan.Progress.Stage(what, l.plan.Finds)
 	before, err := loadtest.OwnUsage()
-	for len(pages) < c.plan.Finds && err == nil && ctx.Err() == nil {
-		viewer, began := from+c.rand.IntN(to-from), time.Now()
-		reply, refused := c.call(viewer, &pb.FindNearbyRequest{})
+	for len(pages) < l.plan.Finds && err == nil && ctx.Err() == nil {
+		viewer, began := from+l.rand.IntN(to-from), time.Now()
+		reply, refused := l.call(viewer, &pb.FindNearbyRequest{})
 		if refused != nil {
 			return r, refused
 		}
@@ -141,7 +141,7 @@ func (c *crowd) find(ctx context.Context, what string, from, to int) (r FindRepo
 		if err := page.UnmarshalVT(pages[i]); err != nil {
 			return r, err
 		}
-		if err := c.check(viewer, page.People); err != nil {
+		if err := l.check(viewer, page.People); err != nil {
 			return r, err
 		}
 		r.People += float64(len(page.People))
@@ -152,17 +152,17 @@ func (c *crowd) find(ctx context.Context, what string, from, to int) (r FindRepo
 	return r, nil
 }
 
-func (c *crowd) area(person int) geo.Area { return geo.World().PublicArea(c.cells[person]) }
+func (l *nearbyLoad) area(person int) geo.Area { return geo.World().PublicArea(l.cells[person]) }
 
 // check compares a first page with where the load has put people.
-func (c *crowd) check(viewer int, page []*pb.NearbyPerson) error {
-	seen, from := map[int]bool{viewer: true}, c.area(viewer)
+func (l *nearbyLoad) check(viewer int, page []*pb.NearbyPerson) error {
+	seen, from := map[int]bool{viewer: true}, l.area(viewer)
 	for _, p := range page {
 		other, err := strconv.Atoi(strings.TrimPrefix(p.UserId, loadtest.UserPrefix))
-		if err != nil || other < 0 || other >= len(c.cells) || seen[other] {
+		if err != nil || other < 0 || other >= len(l.cells) || seen[other] {
 			return fmt.Errorf("the list of %s has %s, who does not exist, or is in it twice", loadtest.UserName(viewer), p.UserId)
 		}
-		if km, _ := geo.DistanceBand(from, c.area(other)); km != p.WithinKm {
+		if km, _ := geo.DistanceBand(from, l.area(other)); km != p.WithinKm {
 			return fmt.Errorf("the list of %s has %s within %d km, and not %d", loadtest.UserName(viewer), p.UserId, p.WithinKm, km)
 		}
 		seen[other] = true
@@ -171,9 +171,9 @@ func (c *crowd) check(viewer int, page []*pb.NearbyPerson) error {
 		return nil
 	}
 	districts := from.Parent(geo.Coarsest).WithNeighbours()
-	for other, cell := range c.cells {
+	for other, cell := range l.cells {
 		if slices.Contains(districts, cell.Parent(geo.Coarsest)) && !seen[other] {
-			if _, near := geo.DistanceBand(from, c.area(other)); near {
+			if _, near := geo.DistanceBand(from, l.area(other)); near {
 				return fmt.Errorf("the list of %s has room, and lacks %s", loadtest.UserName(viewer), loadtest.UserName(other))
 			}
 		}
@@ -183,63 +183,63 @@ func (c *crowd) check(viewer int, page []*pb.NearbyPerson) error {
 
 // move lets people say the cell in which they are, and then one next to it. Each does so once, so that the server
 // has to load them both times, as for a phone that calls once in 15 minutes. Then the clock goes to their tick.
-func (c *crowd) move(ctx context.Context, r *NearbyReport) error {
-	movers, next := c.movers()
+func (l *nearbyLoad) move(ctx context.Context, r *NearbyReport) error {
+	movers, next := l.movers()
 	if r.Moves = len(movers); r.Moves == 0 {
 		return errors.New("nobody can move between two of the smallest areas")
 	}
 	say := func() error {
-		return c.each(ctx, "moving", callers, len(movers), func(n int) error {
-			_, err := c.call(movers[n], &pb.MoveNearbyRequest{Cell: c.cells[movers[n]].String()})
+		return l.each(ctx, "moving", callers, len(movers), func(n int) error {
+			_, err := l.call(movers[n], &pb.MoveNearbyRequest{Cell: l.cells[movers[n]].String()})
 			return err
 		})
 	}
-	if err := errors.Join(say(), c.rest(ctx)); err != nil { // Otherwise only the first kind of move would have to read from the disk.
+	if err := errors.Join(say(), l.awaitIdle(ctx)); err != nil { // Otherwise only the first kind of move would have to read from the disk.
 		return err
 	}
-	still, err := c.cpuOf(ctx, say)
+	still, err := l.cpuOf(ctx, say)
 	if err != nil {
 		return err
 	}
 	for n, person := range movers {
-		c.cells[person] = next[n]
+		l.cells[person] = next[n]
 	}
-	moved, err := c.cpuOf(ctx, say)
+	moved, err := l.cpuOf(ctx, say)
 	if err != nil {
 		return err
 	}
-	ticked, err := c.cpuOf(ctx, func() error { return c.skip(ctx, shortestTick) })
+	ticked, err := l.cpuOf(ctx, func() error { return l.skip(ctx, shortestTick) })
 	if err != nil {
 		return err
 	}
 	r.CPUPerIdleMove, r.CPUPerMove, r.CPUPerTick = loadtest.Micros(still)/float64(r.Moves), loadtest.Micros(moved)/float64(r.Moves), loadtest.Micros(ticked)/float64(r.Moves)
-	return c.each(ctx, "checking moves", 1, len(movers), func(n int) error { return c.stands(movers[n]) })
+	return l.each(ctx, "checking moves", 1, len(movers), func(n int) error { return l.checkLocation(movers[n]) })
 }
 
 // movers draws people who can go from one of the smallest areas to the next, and returns these.
-func (c *crowd) movers() (movers []int, next []geo.Area) {
-	for _, person := range c.rand.Perm(len(c.cells)) {
-		around := c.cells[person].WithNeighbours()
-		if to := around[1+c.rand.IntN(len(around)-1)]; c.area(person) == around[0] && geo.World().PublicArea(to) == to {
+func (l *nearbyLoad) movers() (movers []int, next []geo.Area) {
+	for _, person := range l.rand.Perm(len(l.cells)) {
+		around := l.cells[person].WithNeighbours()
+		if to := around[1+l.rand.IntN(len(around)-1)]; l.area(person) == around[0] && geo.World().PublicArea(to) == to {
 			movers, next = append(movers, person), append(next, to)
 		}
-		if len(movers) == c.plan.Moves {
+		if len(movers) == l.plan.Moves {
 			break
 		}
 	}
 	return movers, next
 }
 
-// stands checks that the district has somebody in their area. It names the caller first.
-func (c *crowd) stands(person int) error {
-	area := c.area(person)
-	reply, err := c.call(person, &pb.AroundRequest{District: area.District(), Area: uint64(area), Limit: 1})
+// checkLocation checks that the district has somebody in their area. It names the caller first.
+func (l *nearbyLoad) checkLocation(person int) error {
+	area := l.area(person)
+	reply, err := l.call(person, &pb.AroundRequest{District: area.District(), Area: uint64(area), Limit: 1})
 	if err == nil && !slices.Equal(reply.(*pb.AroundResponse).UserIds, []string{loadtest.UserName(person)}) {
 		return fmt.Errorf("after their tick %s is not in the area to which they have moved", loadtest.UserName(person))
 	}
 	return err
 }
 
-func (c *crowd) call(person int, req proto.Message) (proto.Message, error) {
-	return c.callAs(loadtest.UserName(person), req)
+func (l *nearbyLoad) call(person int, req proto.Message) (proto.Message, error) {
+	return l.callAs(loadtest.UserName(person), req)
 }

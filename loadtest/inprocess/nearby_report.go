@@ -44,12 +44,12 @@ func (r *NearbyReport) Figures(all *result.Figures) {
 		PageReport{CPU: f.CPU, P50Ms: f.P50Ms, P99Ms: f.P99Ms}.costs(all, name, row)
 		all.Row(row, result.Fact(name+"_people", "people", f.People, result.Things))
 	}
-	all.Row("shown, with consent", result.CPU("cpu_per_show", "CPU per person", r.CPUPerShow).OnTop("CPU to show a person"))
+	all.Row("shown, with consent", result.CPU("cpu_per_show", "CPU per person", r.CPUPerShow).AsHeadline("CPU to show a person"))
 	find("few", "list among few", r.FindAmongFew)
 	find("city", "list in a city", r.FindInCities)
 	find("stadium", "list in the stadium", r.FindInStadium)
-	all.Row("times that among few", result.Ratio("city_to_few", "in a city", r.FindInCities.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).OnTop("a city against few"),
-		result.Ratio("stadium_to_few", "in the stadium", r.FindInStadium.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).OnTop("the stadium against few"))
+	all.Row("times that among few", result.Ratio("city_to_few", "in a city", r.FindInCities.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).AsHeadline("a city against few"),
+		result.Ratio("stadium_to_few", "in the stadium", r.FindInStadium.CPU, r.FindAmongFew.CPU).WithGoal(findGoal).AsHeadline("the stadium against few"))
 	all.Row("moves", result.Count("moves", "", r.Moves))
 	all.Row("move that changes nothing", result.CPU("cpu_per_idle_move", "CPU", r.CPUPerIdleMove))
 	all.Row("move to another area", result.CPU("cpu_per_move", "CPU", r.CPUPerMove), result.CPU("cpu_per_tick", "at its tick", r.CPUPerTick))

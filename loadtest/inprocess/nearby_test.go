@@ -12,7 +12,7 @@ import (
 	"kith/loadtest"
 )
 
-func TestALoadOfPeopleNearbyMeasuresListsAndMoves(t *testing.T) {
+func TestNearby_MeasuresListsAndMoves(t *testing.T) {
 	plan := loadtest.Plan{Kind: "nearby", Users: FewSharers + 300, Cities: MaxCities, Stadium: 100, Finds: 30, Moves: 100, Dir: t.TempDir()}
 	report, err := Nearby(t.Context(), plan, "dev")
 	if err != nil {
@@ -31,13 +31,13 @@ func TestALoadOfPeopleNearbyMeasuresListsAndMoves(t *testing.T) {
 	}
 }
 
-func TestALoadOfPeopleNearbyFindsAServerThatDisagrees(t *testing.T) {
+func TestNearby_DetectsWrongResults(t *testing.T) {
 	server, err := startServer(loadtest.Plan{Users: 3, Stadium: 3, Finds: 20, InMemory: true, Dir: t.TempDir()}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer server.stop()
-	c := &crowd{server: server, rand: rand.New(rand.NewPCG(1, 1))}
+	c := &nearbyLoad{server: server, rand: rand.New(rand.NewPCG(1, 1))}
 	if _, err := c.fill(t.Context(), 3); err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func TestALoadOfPeopleNearbyFindsAServerThatDisagrees(t *testing.T) {
 	c.cells[2] = geo.At(geo.Point{Lat: 48.89, Lng: 2.336}, geo.Finest)
 	_, err = c.find(t.Context(), "", 0, 1)
 	wants(err, "has load-00002 within 2 km, and not 5")
-	wants(c.stands(2), "is not in the area")
+	wants(c.checkLocation(2), "is not in the area")
 
 	if _, err := c.call(2, &pb.HideNearbyRequest{}); err != nil {
 		t.Fatal(err)

@@ -32,8 +32,8 @@ const (
 	threeYears        = 3 * 365 * 24 * time.Hour
 )
 
-// A search is a load of search in progress.
-type search struct {
+// A searchLoad is a load of search in progress.
+type searchLoad struct {
 	*server
 	texts  []string
 	chats  []uint64
@@ -50,16 +50,16 @@ func Search(ctx context.Context, p loadtest.Plan, version string) (*loadtest.Rep
 		return nil, err
 	}
 	return onServer(ctx, p, version, func(server *server, report *loadtest.Report) (err error) {
-		r, s := &SearchReport{}, &search{server: server, texts: texts}
+		r, s := &SearchReport{}, &searchLoad{server: server, texts: texts}
 		report.Details = r
-		if err := errors.Join(s.found(ctx), s.skip(ctx, threeYears), s.rush(ctx, r)); err != nil {
+		if err := errors.Join(s.createChats(ctx), s.skip(ctx, threeYears), s.measureBurst(ctx, r)); err != nil {
 			return err
 		}
 		stop, err := profileSelf(p.Profile)
 		if err != nil {
 			return err
 		}
-		for _, part := range []func(context.Context, *SearchReport) error{s.trickle, s.rebuild, s.seek, s.count} {
+		for _, part := range []func(context.Context, *SearchReport) error{s.measureIncremental, s.rebuild, s.measureQueries, s.count} {
 			if err = part(ctx, r); err != nil {
 				break
 			}
@@ -76,8 +76,8 @@ func ReadTexts(logs []string) (texts []string, err error) {
 			return nil, err
 		}
 		_, err = irc.Read(f, func(l irc.Line) error {
-			if l.What == irc.Said {
-				texts = append(texts, l.Words())
+			if l.Kind == irc.Said {
+				texts = append(texts, l.MessageText())
 			}
 			return nil
 		})
@@ -91,7 +91,7 @@ func ReadTexts(logs []string) (texts []string, err error) {
 	return texts, nil
 }
 
-func (s *search) found(ctx context.Context) error {
+func (s *searchLoad) createChats(ctx context.Context) error {
 	s.chats = make([]uint64, s.plan.Chats)
 	err := s.each(ctx, "founding", callers, len(s.chats), func(n int) error {
 		created, err := s.callAs(loadtest.UserName(0), &pb.CreateGroupRequest{RequestId: fmt.Sprint("chat ", n), Name: fmt.Sprint("Chat ", n), JoinRule: pb.JoinRule_OPEN})
@@ -102,15 +102,15 @@ func (s *search) found(ctx context.Context) error {
 		return err
 	})
 	if err == nil {
-		_, err = s.say(0, 0, "The "+oldWord+" ferry leaves at noon.")
+		_, err = s.send(0, 0, "The "+oldWord+" ferry leaves at noon.")
 	}
 	if err == nil {
-		s.gone, err = s.say(0, 0, "The password is "+goneWord+".")
+		s.gone, err = s.send(0, 0, "The password is "+goneWord+".")
 	}
 	return err
 }
 
-func (s *search) say(member, chat int, text string) (seq uint64, err error) {
+func (s *searchLoad) send(member, chat int, text string) (seq uint64, err error) {
 	sent, err := s.callAs(loadtest.UserName(member), &pb.SendRequest{ConversationId: s.chats[chat], Content: pb.TextContent(text)})
 	if err != nil {
 		return 0, err
@@ -119,14 +119,14 @@ func (s *search) say(member, chat int, text string) (seq uint64, err error) {
 }
 
 // textOf returns the text of message n. The chats take turns, and each goes through runs of the logs.
-func (s *search) textOf(n int) string {
+func (s *searchLoad) textOf(n int) string {
 	chat, inChat := n%len(s.chats), n/len(s.chats)
 	run := inChat/runOfLines*len(s.chats) + chat
 	return s.texts[(run*runOfLines+inChat%runOfLines)%len(s.texts)]
 }
 
 // write sends the next messages. each is called now and then.
-func (s *search) write(ctx context.Context, count int, each func()) error {
+func (s *searchLoad) write(ctx context.Context, count int, each func()) error {
 	first := s.sent
 	s.sent += count
 	return s.each(ctx, "writing", callers, count, func(i int) error {
@@ -134,13 +134,13 @@ func (s *search) write(ctx context.Context, count int, each func()) error {
 		if n%1024 == 0 {
 			each()
 		}
-		_, err := s.say(n/len(s.chats)%writers, n%len(s.chats), s.textOf(n))
+		_, err := s.send(n/len(s.chats)%writers, n%len(s.chats), s.textOf(n))
 		return err
 	})
 }
 
-// indexed waits until the index has everything.
-func (s *search) indexed(ctx context.Context) error {
+// awaitIndexed waits until the index has everything.
+func (s *searchLoad) awaitIndexed(ctx context.Context) error {
 	for shown := s.plan.Progress.Stage("indexing", 100); ; {
 		status, _ := s.host.IndexStatus()
 		shown(int(100 * status.Built))
@@ -150,44 +150,44 @@ func (s *search) indexed(ctx context.Context) error {
 	}
 }
 
-func (s *search) rush(ctx context.Context, r *SearchReport) error {
+func (s *searchLoad) measureBurst(ctx context.Context, r *SearchReport) error {
 	var behind atomic.Int64
-	if err := s.indexed(ctx); err != nil { // Otherwise it is three years behind.
+	if err := s.awaitIndexed(ctx); err != nil { // Otherwise it is three years behind.
 		return err
 	}
 	used, err := s.cpuOf(ctx, func() error {
 		return errors.Join(s.write(ctx, s.plan.Messages, func() {
 			status, _ := s.host.IndexStatus()
 			behind.Store(max(behind.Load(), status.Behind.Milliseconds()))
-		}), s.indexed(ctx))
+		}), s.awaitIndexed(ctx))
 	})
 	r.CPUPerMessage, r.MostBehindMs = loadtest.Micros(used)/float64(s.plan.Messages), behind.Load()
 	return err
 }
 
-// trickle measures indexing where the last block of each chat is computed as often as can be. At the end, each chat has as many
+// measureIncremental measures indexing where the last block of each chat is computed as often as can be. At the end, each chat has as many
 // messages outside of the index as it can have.
-func (s *search) trickle(ctx context.Context, r *SearchReport) error {
+func (s *searchLoad) measureIncremental(ctx context.Context, r *SearchReport) error {
 	for range trickles {
 		s.indexHeld.Store(true)
 		err := s.write(ctx, trickle*len(s.chats), func() {})
 		before, unknown := loadtest.OwnUsage()
 		s.indexHeld.Store(false)
-		err = errors.Join(err, unknown, s.indexed(ctx))
+		err = errors.Join(err, unknown, s.awaitIndexed(ctx))
 		after, unknown := loadtest.OwnUsage()
 		if err = errors.Join(err, unknown); err != nil {
 			return err
 		}
 		r.CPUPerIndexed += loadtest.Micros(after.CPU-before.CPU) / float64(trickles*trickle*len(s.chats))
 	}
-	return s.rest(ctx)
+	return s.awaitIdle(ctx)
 }
 
-func (s *search) rebuild(ctx context.Context, r *SearchReport) error {
+func (s *searchLoad) rebuild(ctx context.Context, r *SearchReport) error {
 	used, err := s.cpuOf(ctx, func() error {
 		began := time.Now()
 		defer func() { r.RebuildS = time.Since(began).Seconds() }()
-		return errors.Join(s.host.RebuildIndex(), s.indexed(ctx))
+		return errors.Join(s.host.RebuildIndex(), s.awaitIndexed(ctx))
 	})
 	if err = errors.Join(err, s.index.Purge(ctx)); err != nil { // Then it has no logs that wait to be deleted.
 		return err
@@ -206,7 +206,7 @@ func wordsIn(text string) []string {
 }
 
 // ranked returns the plain words of the messages with six letters or more, the most frequent first, and how many messages have each.
-func (s *search) ranked() (words []string, counts map[string]int) {
+func (s *searchLoad) ranked() (words []string, counts map[string]int) {
 	counts = map[string]int{}
 	for n := range s.sent {
 		for _, w := range slices.Compact(slices.Sorted(slices.Values(wordsIn(s.textOf(n))))) {
@@ -218,8 +218,8 @@ func (s *search) ranked() (words []string, counts map[string]int) {
 	return slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], strings.Compare(a, b)) }), counts
 }
 
-// seek measures the first pages of searches.
-func (s *search) seek(ctx context.Context, r *SearchReport) error {
+// measureQueries measures the first pages of searches.
+func (s *searchLoad) measureQueries(ctx context.Context, r *SearchReport) error {
 	s.words, s.counts = s.ranked()
 	words := s.words
 	const anyNumber = -1
@@ -258,7 +258,7 @@ func (s *search) seek(ctx context.Context, r *SearchReport) error {
 }
 
 // count reads all pages of a word, and compares them with what was sent.
-func (s *search) count(_ context.Context, r *SearchReport) error {
+func (s *searchLoad) count(_ context.Context, r *SearchReport) error {
 	word, counts := s.words[len(s.words)/100], s.counts
 	req := &pb.SearchMessagesRequest{Sought: &pb.Sought{Words: `"` + word + `"`}, Limit: 50}
 	seen, last := map[[2]uint64]bool{}, s.host.Now().UnixMilli()

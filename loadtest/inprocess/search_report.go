@@ -41,11 +41,11 @@ func (*SearchReport) Checked() string {
 
 // Figures implements loadtest.Details.
 func (r *SearchReport) Figures(all *result.Figures) {
-	all.Row("rush", result.CPU("cpu_per_message", "CPU to send and index a message", r.CPUPerMessage).OnTop("CPU to send and index"),
+	all.Row("rush", result.CPU("cpu_per_message", "CPU to send and index a message", r.CPUPerMessage).AsHeadline("CPU to send and index"),
 		result.Cost("most_behind", "the index behind by at most", float64(r.MostBehindMs), result.Milliseconds))
-	all.Row("indexing a trickle", result.CPU("cpu_per_indexed", "CPU per message", r.CPUPerIndexed).WithGoal(indexGoalMicros).OnTop("CPU to index a message"))
+	all.Row("indexing a trickle", result.CPU("cpu_per_indexed", "CPU per message", r.CPUPerIndexed).WithGoal(indexGoalMicros).AsHeadline("CPU to index a message"))
 	all.Row("rebuilding", result.CPU("cpu_per_rebuilt", "CPU per message", r.CPUPerRebuilt), result.Cost("rebuild", "in", r.RebuildS, result.Seconds))
-	all.Row("index", result.Cost("index_per_message", "per message", r.BytesPer, result.Bytes).OnTop("index per message"))
+	all.Row("index", result.Cost("index_per_message", "per message", r.BytesPer, result.Bytes).AsHeadline("index per message"))
 	for _, s := range r.Searches {
 		name := strings.Join(strings.FieldsFunc(s.Name, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) }), "_")
 		all.Row(s.Name, result.Cost(name+"_cpu", "CPU", s.CPU/1e3, result.Milliseconds).WithGoal(searchGoalMillis),

@@ -12,7 +12,7 @@ import (
 )
 
 // The load checks by itself that an old word is found, that a revoked one is not, and that the pages of a word have all its messages.
-func TestALoadOfSearchMeasuresTheIndexAndSearches(t *testing.T) {
+func TestSearch_MeasuresIndexAndQueries(t *testing.T) {
 	var log bytes.Buffer
 	words := strings.Fields("install ubuntu kernel driver network printer")
 	for i := range runOfLines {

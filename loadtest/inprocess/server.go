@@ -42,22 +42,22 @@ type server struct {
 	indexHeld atomic.Bool      // so that its cost can be measured apart from that of messages
 	dir       string
 	tenant    entity.Tenant
-	clock     *skipping
+	clock     *skipClock
 	plan      loadtest.Plan
-	board     *switchboard // nil unless the plan has people who are online
+	transport *fakeTransport // nil unless the plan has people who are online
 }
 
-// A skipping is the machine's clock and the time that was skipped, which has passed for the server like any other.
-type skipping struct {
+// A skipClock is the machine's clock and the time that was skipped, which has passed for the server like any other.
+type skipClock struct {
 	began   time.Time
 	skipped atomic.Int64
 }
 
-func (s *skipping) Now() time.Time { return s.began.Add(s.Elapsed()) }
-func (s *skipping) Elapsed() time.Duration {
+func (s *skipClock) Now() time.Time { return s.began.Add(s.Elapsed()) }
+func (s *skipClock) Elapsed() time.Duration {
 	return time.Since(s.began) + time.Duration(s.skipped.Load())
 }
-func (*skipping) Status() host.ClockStatus { return host.ClockStatus{} }
+func (*skipClock) Status() host.ClockStatus { return host.ClockStatus{} }
 
 // onServer runs a load on a server of its own, which fills in its part of the report.
 func onServer(ctx context.Context, p loadtest.Plan, version string, measure func(*server, *loadtest.Report) error) (report *loadtest.Report, err error) {
@@ -67,10 +67,10 @@ func onServer(ctx context.Context, p loadtest.Plan, version string, measure func
 	}
 	defer func() { err = errors.Join(err, server.stop()) }()
 	defer p.Progress.Clear()
-	if server.board != nil {
+	if server.transport != nil {
 		writing, stop := context.WithCancel(ctx)
 		defer stop()
-		go server.board.write(writing) // It ends with the load.
+		go server.transport.write(writing) // It ends with the load.
 	}
 	if report, err = p.Report(ctx, &loadtest.Server{}, nil); err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, err
 	if err != nil {
 		return nil, err
 	}
-	s := &server{clock: &skipping{began: time.Now()}, plan: p}
+	s := &server{clock: &skipClock{began: time.Now()}, plan: p}
 	if s.dir, err = os.MkdirTemp(p.Dir, "kith-load-"); err != nil {
 		return nil, fmt.Errorf("make a folder for the server's store: %w", err)
 	}
@@ -108,9 +108,9 @@ func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, err
 		Tenants: map[string]*policy.Policy{loadtest.Tenant: &pol}, Fatal: func(err error) { panic(err) },
 	}
 	if p.Online > 0 {
-		s.board = &switchboard{wake: make(chan struct{}, 1)}
-		s.board.hub, err = session.NewHub(session.Config{Registry: registry, Log: log})
-		cfg.Listener = s.board.hub
+		s.transport = &fakeTransport{wake: make(chan struct{}, 1)}
+		s.transport.hub, err = session.NewHub(session.Config{Registry: registry, Log: log})
+		cfg.Listener = s.transport.hub
 	}
 	if p.Searches > 0 {
 		s.index, err = storage.OpenScratch(storage.Config{Dir: filepath.Join(s.dir, "index"), FS: store.FS, Logger: log}, s.db)
@@ -126,10 +126,10 @@ func startServer(p loadtest.Plan, adjust func(*host.Config) error) (*server, err
 		return nil, errors.Join(err, s.db.Close(), os.RemoveAll(s.dir))
 	}
 	s.tenant, _ = s.host.Tenant(loadtest.Tenant)
-	if s.board != nil {
-		s.board.tenant = s.tenant
-		s.board.hub.Serve(s.host, s.board)
-		s.board.hub.SetFlusher(s.board)
+	if s.transport != nil {
+		s.transport.tenant = s.tenant
+		s.transport.hub.Serve(s.host, s.transport)
+		s.transport.hub.SetFlusher(s.transport)
 	}
 	return s, nil
 }
@@ -224,16 +224,16 @@ func (s *server) cpuOf(ctx context.Context, work func() error) (time.Duration, e
 	if err = errors.Join(err, work()); err != nil {
 		return 0, err
 	}
-	if err := s.rest(ctx); err != nil {
+	if err := s.awaitIdle(ctx); err != nil {
 		return 0, err
 	}
 	after, err := loadtest.OwnUsage()
 	return after.CPU - before.CPU, err
 }
 
-// rest waits until all tells are delivered. Then it waits until the process uses less than a twentieth of a core, or the
+// awaitIdle waits until all tells are delivered. Then it waits until the process uses less than a twentieth of a core, or the
 // plan's warm-up is over: compactions would count for what is measured next.
-func (s *server) rest(ctx context.Context) error {
+func (s *server) awaitIdle(ctx context.Context) error {
 	for !s.host.Settled() {
 		if err := loadtest.Sleep(ctx, settlePoll); err != nil {
 			return err

@@ -15,22 +15,22 @@ import (
 	"kith/loadtest"
 )
 
-// A switchboard stands in for the sockets of a server: its sessions are real, but their bytes are only counted.
+// A fakeTransport stands in for the sockets of a server: its sessions are real, but their bytes are only counted.
 // So it needs no file descriptors, and its CPU time lacks one system call for each frame.
-type switchboard struct {
+type fakeTransport struct {
 	hub    *session.Hub
 	tenant entity.Tenant
 	wake   chan struct{} // has room for one: the writer looks at all dirty plugs
 
 	mu    sync.Mutex // guards the field below
-	dirty []*plug
+	dirty []*fakeConn
 }
 
-// A plug is one simulated connection.
-type plug struct {
-	board    *switchboard
-	session  *session.Session
-	commands int64 // sent so far; only the load's own goroutine for this plug uses it
+// A fakeConn is one simulated connection.
+type fakeConn struct {
+	transport *fakeTransport
+	session   *session.Session
+	commands  int64 // sent so far; only the load's own goroutine for this plug uses it
 
 	replies, refusals atomic.Int64
 	publications      atomic.Int64 // with a message, or with the news of one
@@ -39,75 +39,75 @@ type plug struct {
 }
 
 // Verify accepts a user id as a token.
-func (b *switchboard) Verify(user string) (entity.Caller, auth.Lease, *entity.Error) {
-	who := entity.UserCaller(b.tenant, user, "load")
+func (f *fakeTransport) Verify(user string) (entity.Caller, auth.Lease, *entity.Error) {
+	who := entity.UserCaller(f.tenant, user, "load")
 	return who, auth.Lease{Expires: time.Now().Add(24 * time.Hour)}, nil
 }
 
 // Flush wakes the writer.
-func (b *switchboard) Flush() {
+func (f *fakeTransport) Flush() {
 	select {
-	case b.wake <- struct{}{}:
+	case f.wake <- struct{}{}:
 	default:
 	}
 }
 
 // write is the event loop. It returns when ctx ends.
-func (b *switchboard) write(ctx context.Context) {
-	var plugs []*plug
+func (f *fakeTransport) write(ctx context.Context) {
+	var plugs []*fakeConn
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-b.wake:
+		case <-f.wake:
 		}
-		b.mu.Lock()
-		plugs, b.dirty = b.dirty, plugs[:0]
-		b.mu.Unlock()
+		f.mu.Lock()
+		plugs, f.dirty = f.dirty, plugs[:0]
+		f.mu.Unlock()
 		for _, p := range plugs {
 			p.session.Flush()
 		}
 	}
 }
 
-func (b *switchboard) connect(ctx context.Context, user string) (*plug, error) {
-	p := &plug{board: b}
-	p.session = b.hub.Open(p, wire.JSON)
+func (f *fakeTransport) connect(ctx context.Context, user string) (*fakeConn, error) {
+	p := &fakeConn{transport: f}
+	p.session = f.hub.Open(p, wire.JSON)
 	return p, p.command(ctx, fmt.Sprintf(`"connect":{"token":%q}`, user))
 }
 
-func (p *plug) subscribe(ctx context.Context, conversation uint64) error {
-	return p.command(ctx, fmt.Sprintf(`"subscribe":{"channel":"c:%d"}`, conversation))
+func (c *fakeConn) subscribe(ctx context.Context, conversation uint64) error {
+	return c.command(ctx, fmt.Sprintf(`"subscribe":{"channel":"c:%d"}`, conversation))
 }
 
 // command sends a command, and waits for its reply.
-func (p *plug) command(ctx context.Context, body string) error {
-	p.commands++
-	p.session.Receive(fmt.Appendf(nil, `{"id":%d,%s}`, p.commands, body))
-	p.board.Flush()
-	if err := loadtest.Until(ctx, "a reply to "+body, func() bool { return p.replies.Load() == p.commands }); err != nil {
+func (c *fakeConn) command(ctx context.Context, body string) error {
+	c.commands++
+	c.session.Receive(fmt.Appendf(nil, `{"id":%d,%s}`, c.commands, body))
+	c.transport.Flush()
+	if err := loadtest.Until(ctx, "a reply to "+body, func() bool { return c.replies.Load() == c.commands }); err != nil {
 		return err
 	}
-	if p.refusals.Swap(0) > 0 {
+	if c.refusals.Swap(0) > 0 {
 		return fmt.Errorf("the server has refused %s", body)
 	}
 	return nil
 }
 
 // Dirty implements session.Conn.
-func (p *plug) Dirty() {
-	p.board.mu.Lock()
-	defer p.board.mu.Unlock()
-	p.board.dirty = append(p.board.dirty, p)
+func (c *fakeConn) Dirty() {
+	c.transport.mu.Lock()
+	defer c.transport.mu.Unlock()
+	c.transport.dirty = append(c.transport.dirty, c)
 }
 
 // Write counts the frames in b by words that no text of the load has.
-func (p *plug) Write(b []byte) (unsent int) {
+func (c *fakeConn) Write(b []byte) (unsent int) {
 	count := func(word string) int64 { return int64(bytes.Count(b, []byte(word))) }
-	p.publications.Add(count(`"MessageSent"`) + count(`"Veiled"`))
-	p.commented.Add(count(`"Commented"`))
-	p.ended.Add(count(`"unsubscribe"`))
-	p.refusals.Add(count(`"error"`))
-	p.replies.Add(count(`{"id":`))
+	c.publications.Add(count(`"MessageSent"`) + count(`"Veiled"`))
+	c.commented.Add(count(`"Commented"`))
+	c.ended.Add(count(`"unsubscribe"`))
+	c.refusals.Add(count(`"error"`))
+	c.replies.Add(count(`{"id":`))
 	return 0
 }

@@ -25,13 +25,13 @@ const (
 	pagesRead = 200
 )
 
-// A tribe is a load of a tribe in progress. Member 0 owns it, and the first members are online. These are also in
+// A tribeLoad is a load of a tribe in progress. Member 0 owns it, and the first members are online. These are also in
 // a group, with whose messages posts are compared.
-type tribe struct {
+type tribeLoad struct {
 	*server
 	id, group    uint64
 	post, thread uint64 // the post that everybody discusses; member 1 has written it
-	plugs        []*plug
+	conns        []*fakeConn
 }
 
 // Tribe measures a large tribe with a busy thread. Its server runs in this process, with simulated sessions.
@@ -39,8 +39,8 @@ func Tribe(ctx context.Context, p loadtest.Plan, version string) (*loadtest.Repo
 	return onServer(ctx, p, version, func(server *server, report *loadtest.Report) error {
 		r := &TribeReport{}
 		report.Details = r
-		t := &tribe{server: server}
-		for _, part := range []func(context.Context, *TribeReport) error{t.found, t.write, t.connect, t.publish, t.discuss, t.read, t.exclude, t.feed} {
+		t := &tribeLoad{server: server}
+		for _, part := range []func(context.Context, *TribeReport) error{t.create, t.write, t.connect, t.publish, t.discuss, t.read, t.exclude, t.feed} {
 			if err := part(ctx, r); err != nil {
 				return err
 			}
@@ -49,11 +49,11 @@ func Tribe(ctx context.Context, p loadtest.Plan, version string) (*loadtest.Repo
 	})
 }
 
-func (t *tribe) call(member int, req proto.Message) (proto.Message, error) {
+func (t *tribeLoad) call(member int, req proto.Message) (proto.Message, error) {
 	return t.callAs(loadtest.UserName(member), req)
 }
 
-func (t *tribe) found(ctx context.Context, r *TribeReport) error {
+func (t *tribeLoad) create(ctx context.Context, r *TribeReport) error {
 	founded, err := t.call(0, &pb.CreateTribeRequest{RequestId: "tribe", Name: "Load", Visibility: pb.Conversation_PUBLIC})
 	if err != nil {
 		return err
@@ -79,26 +79,26 @@ func (t *tribe) found(ctx context.Context, r *TribeReport) error {
 	return err
 }
 
-// say lets members who may be online send so many texts to a conversation, and returns the CPU time for each, in µs. done
+// sendMany lets members who may be online send so many texts to a conversation, and returns the CPU time for each, in µs. done
 // waits for what follows from them.
-func (t *tribe) say(ctx context.Context, what string, to uint64, n int, done func() error) (float64, error) {
+func (t *tribeLoad) sendMany(ctx context.Context, what string, to uint64, n int, done func() error) (float64, error) {
 	used, err := t.cpuOf(ctx, func() error {
 		return errors.Join(t.each(ctx, what, callers, n, func(i int) error { return t.send(i%FewestOnline, to) }), done())
 	})
 	return loadtest.Micros(used) / float64(n), err
 }
 
-func (t *tribe) send(member int, to uint64) error {
+func (t *tribeLoad) send(member int, to uint64) error {
 	_, err := t.call(member, &pb.SendRequest{ConversationId: to, Content: t.text()})
 	return err
 }
 
-func (t *tribe) text() *pb.Content {
+func (t *tribeLoad) text() *pb.Content {
 	return pb.TextContent(strings.Repeat("x", t.plan.Size))
 }
 
 // open publishes a post and opens its thread.
-func (t *tribe) open() error {
+func (t *tribeLoad) open() error {
 	sent, err := t.call(1, &pb.SendRequest{ConversationId: t.id, Content: pb.TextContent("Discuss.")})
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ func (t *tribe) open() error {
 }
 
 // write measures messages, posts and comments while nobody is online.
-func (t *tribe) write(ctx context.Context, r *TribeReport) error {
+func (t *tribeLoad) write(ctx context.Context, r *TribeReport) error {
 	if err := t.open(); err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (t *tribe) write(ctx context.Context, r *TribeReport) error {
 			to   uint64
 			cpu  *float64
 		}{{"messages", t.group, &r.Message.CPU}, {"posts", t.id, &r.Post.CPU}, {"comments", t.thread, &r.CPUPerComment}} {
-			used, err := t.say(ctx, kind.name, kind.to, t.plan.Posts/rounds, func() error { return nil })
+			used, err := t.sendMany(ctx, kind.name, kind.to, t.plan.Posts/rounds, func() error { return nil })
 			if *kind.cpu += used / rounds; err != nil {
 				return err
 			}
@@ -132,22 +132,22 @@ func (t *tribe) write(ctx context.Context, r *TribeReport) error {
 }
 
 // connect brings members online, with the tribe, the thread and the group open.
-func (t *tribe) connect(ctx context.Context, r *TribeReport) error {
-	t.plugs = make([]*plug, t.plan.Online)
+func (t *tribeLoad) connect(ctx context.Context, r *TribeReport) error {
+	t.conns = make([]*fakeConn, t.plan.Online)
 	used, err := t.cpuOf(ctx, func() error {
-		return t.each(ctx, "connecting", callers/4, len(t.plugs), func(n int) (err error) {
-			if t.plugs[n], err = t.board.connect(ctx, loadtest.UserName(n)); err != nil {
+		return t.each(ctx, "connecting", callers/4, len(t.conns), func(n int) (err error) {
+			if t.conns[n], err = t.transport.connect(ctx, loadtest.UserName(n)); err != nil {
 				return err
 			}
-			return errors.Join(t.plugs[n].subscribe(ctx, t.id), t.plugs[n].subscribe(ctx, t.thread), t.plugs[n].subscribe(ctx, t.group))
+			return errors.Join(t.conns[n].subscribe(ctx, t.id), t.conns[n].subscribe(ctx, t.thread), t.conns[n].subscribe(ctx, t.group))
 		})
 	})
-	r.CPUPerSession = loadtest.Micros(used) / float64(len(t.plugs))
+	r.CPUPerSession = loadtest.Micros(used) / float64(len(t.conns))
 	return err
 }
 
 // publish measures messages and posts that reach everybody who is online, once each.
-func (t *tribe) publish(ctx context.Context, r *TribeReport) error {
+func (t *tribeLoad) publish(ctx context.Context, r *TribeReport) error {
 	sent := int64(0)
 	for range rounds {
 		for _, kind := range []struct {
@@ -155,10 +155,10 @@ func (t *tribe) publish(ctx context.Context, r *TribeReport) error {
 			cost *SendingReport
 		}{{t.group, &r.Message}, {t.id, &r.Post}} {
 			sent += heardInRound
-			used, err := t.say(ctx, "publishing", kind.to, heardInRound, func() error {
-				return t.everyPlug(ctx, fmt.Sprint(sent, " publications"), func(p *plug) bool { return p.publications.Load() == sent })
+			used, err := t.sendMany(ctx, "publishing", kind.to, heardInRound, func() error {
+				return t.everyConn(ctx, fmt.Sprint(sent, " publications"), func(p *fakeConn) bool { return p.publications.Load() == sent })
 			})
-			if kind.cost.CPUPerReceiver += used / rounds / float64(len(t.plugs)); err != nil {
+			if kind.cost.CPUPerReceiver += used / rounds / float64(len(t.conns)); err != nil {
 				return err
 			}
 		}
@@ -166,8 +166,8 @@ func (t *tribe) publish(ctx context.Context, r *TribeReport) error {
 	return nil
 }
 
-func (t *tribe) everyPlug(ctx context.Context, what string, has func(*plug) bool) error {
-	for n, p := range t.plugs {
+func (t *tribeLoad) everyConn(ctx context.Context, what string, has func(*fakeConn) bool) error {
+	for n, p := range t.conns {
 		if err := loadtest.Until(ctx, what+" at "+loadtest.UserName(n), func() bool { return has(p) }); err != nil {
 			return err
 		}
@@ -176,7 +176,7 @@ func (t *tribe) everyPlug(ctx context.Context, what string, has func(*plug) bool
 }
 
 // discuss lets members comment at the plan's rate, and counts the frames that each reader gets.
-func (t *tribe) discuss(ctx context.Context, r *TribeReport) (err error) {
+func (t *tribeLoad) discuss(ctx context.Context, r *TribeReport) (err error) {
 	stop, err := profileSelf(t.plan.Profile)
 	if err != nil {
 		return err
@@ -190,12 +190,12 @@ func (t *tribe) discuss(ctx context.Context, r *TribeReport) (err error) {
 			due := began.Add(t.plan.Duration * time.Duration(n) / time.Duration(r.Comments))
 			return errors.Join(loadtest.Sleep(ctx, time.Until(due)), t.send(t.plan.Members-1-n%t.plan.Members, t.thread))
 		})
-		return errors.Join(written, t.everyPlug(ctx, "a signal", func(p *plug) bool { return p.commented.Load() > 0 }), loadtest.Sleep(ctx, time.Second))
+		return errors.Join(written, t.everyConn(ctx, "a signal", func(p *fakeConn) bool { return p.commented.Load() > 0 }), loadtest.Sleep(ctx, time.Second))
 	})
 	r.Seconds = ended.Sub(began).Seconds()
 	r.Cores = used.Seconds() / r.Seconds
-	r.FewestFrames = t.plugs[0].commented.Load()
-	for _, p := range t.plugs {
+	r.FewestFrames = t.conns[0].commented.Load()
+	for _, p := range t.conns {
 		r.FewestFrames, r.MostFrames = min(r.FewestFrames, p.commented.Load()), max(r.MostFrames, p.commented.Load())
 	}
 	if seconds := time.Since(began).Seconds(); err == nil && float64(r.MostFrames) > seconds+1 {
@@ -205,7 +205,7 @@ func (t *tribe) discuss(ctx context.Context, r *TribeReport) (err error) {
 }
 
 // read measures first pages, as members who have not asked before.
-func (t *tribe) read(ctx context.Context, r *TribeReport) (err error) {
+func (t *tribeLoad) read(ctx context.Context, r *TribeReport) (err error) {
 	r.PostsPage, err = t.pages(ctx, pagesRead, t.plan.Members, &pb.ListPostsRequest{ConversationId: t.id}, func(reply proto.Message) (int, bool) {
 		posts := reply.(*pb.ListPostsResponse).Posts
 		return len(posts), len(posts) > 0
@@ -221,7 +221,7 @@ func (t *tribe) read(ctx context.Context, r *TribeReport) (err error) {
 }
 
 // exclude measures how soon somebody's sessions lose the thread, and checks that they can no longer use it.
-func (t *tribe) exclude(ctx context.Context, r *TribeReport) error {
+func (t *tribeLoad) exclude(ctx context.Context, r *TribeReport) error {
 	for _, one := range []struct {
 		by, who  int
 		req      proto.Message
@@ -239,7 +239,7 @@ func (t *tribe) exclude(ctx context.Context, r *TribeReport) error {
 		if _, err := t.call(one.who, &pb.ListCommentsRequest{ConversationId: t.id, Seq: t.post}); err == nil || t.send(one.who, t.thread) == nil {
 			return fmt.Errorf("%s can still read or write comments after %T", loadtest.UserName(one.who), one.req)
 		}
-		if err := loadtest.Until(ctx, "the end of the channels of "+loadtest.UserName(one.who), func() bool { return t.plugs[one.who].ended.Load() == one.channels }); err != nil {
+		if err := loadtest.Until(ctx, "the end of the channels of "+loadtest.UserName(one.who), func() bool { return t.conns[one.who].ended.Load() == one.channels }); err != nil {
 			return err
 		}
 		*one.took = float64(time.Since(began).Microseconds()) / 1000

@@ -22,7 +22,7 @@ const (
 )
 
 // feed measures the feed of member 0. Each place has its own author, and they take turns, so a page has posts of 20 places.
-func (t *tribe) feed(ctx context.Context, r *TribeReport) error {
+func (t *tribeLoad) feed(ctx context.Context, r *TribeReport) error {
 	places := make([]uint64, feedPlaces-1)
 	author := func(n int) string { return fmt.Sprint("author", n) }
 	err := t.each(ctx, "following", 1, len(places), func(n int) (err error) {
@@ -39,11 +39,11 @@ func (t *tribe) feed(ctx context.Context, r *TribeReport) error {
 			return err
 		})
 	}
-	if err = errors.Join(write(feedPosts-2, 1), t.rest(ctx)); err != nil {
+	if err = errors.Join(write(feedPosts-2, 1), t.awaitIdle(ctx)); err != nil {
 		return err
 	}
 	early, err := t.call(0, &pb.ListFeedRequest{})
-	if err = errors.Join(err, write(busyPosts-feedPosts, 10), write(2, 1), t.rest(ctx)); err != nil {
+	if err = errors.Join(err, write(busyPosts-feedPosts, 10), write(2, 1), t.awaitIdle(ctx)); err != nil {
 		return err
 	}
 	full := func(reply proto.Message) (int, bool) {
@@ -61,7 +61,7 @@ func (t *tribe) feed(ctx context.Context, r *TribeReport) error {
 }
 
 // place gives somebody a tribe or a page, and brings member 0 into it.
-func (t *tribe) place(owner string, isTribe bool) (uint64, error) {
+func (t *tribeLoad) place(owner string, isTribe bool) (uint64, error) {
 	if isTribe {
 		founded, err := t.callAs(owner, &pb.CreateTribeRequest{RequestId: "tribe", Name: "Friends of " + owner, Visibility: pb.Conversation_PUBLIC})
 		if err != nil {

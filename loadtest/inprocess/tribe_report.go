@@ -71,10 +71,10 @@ func (r *TribeReport) Figures(all *result.Figures) {
 	all.Row("joining", result.CPU("cpu_per_join", "CPU per person", r.CPUPerJoin))
 	all.Row("coming online", result.CPU("cpu_per_session", "CPU per person, with three subscriptions", r.CPUPerSession))
 	all.Row("message in a group", result.CPU("cpu_per_message", "CPU", r.Message.CPU), result.CPU("cpu_per_delivery", "for each receiver", r.Message.CPUPerReceiver))
-	all.Row("post", result.CPU("cpu_per_post", "CPU", r.Post.CPU).OnTop("CPU per post"), result.CPU("cpu_per_post_receiver", "for each receiver", r.Post.CPUPerReceiver).OnTop("CPU per receiver"))
+	all.Row("post", result.CPU("cpu_per_post", "CPU", r.Post.CPU).AsHeadline("CPU per post"), result.CPU("cpu_per_post_receiver", "for each receiver", r.Post.CPUPerReceiver).AsHeadline("CPU per receiver"))
 	all.Row("times the message", result.Ratio("post_to_message", "", r.Post.CPU, r.Message.CPU),
 		result.Ratio("post_receiver_to_message", "for each receiver", r.Post.CPUPerReceiver, r.Message.CPUPerReceiver).WithGoal(1))
-	all.Row("comment", result.CPU("cpu_per_comment", "CPU", r.CPUPerComment).OnTop("CPU per comment"))
+	all.Row("comment", result.CPU("cpu_per_comment", "CPU", r.CPUPerComment).AsHeadline("CPU per comment"))
 	all.Row("busy thread", result.Count("comments", "comments", r.Comments), result.Fact("thread_time", "in", r.Seconds, result.Seconds),
 		result.Cost("thread_cpu", "CPU", r.Cores, result.Cores))
 	all.Row("frames for each reader", result.Count("fewest_frames", "from", r.FewestFrames), result.Count("most_frames", "to", r.MostFrames),

@@ -35,14 +35,14 @@ const (
 	unloadAfter = 10 * time.Minute
 )
 
-// A stage is a server in this process with its users.
-type stage struct {
+// A virtualLoad is a server in this process with its users.
+type virtualLoad struct {
 	*server
-	plan   VirtualPlan
-	crowd  *virtual.Crowd
-	pairs  int
-	found  *virtualCosts
-	stored int // messages
+	plan       VirtualPlan
+	population *virtual.Population
+	pairs      int
+	found      *virtualCosts
+	stored     int // messages
 }
 
 // Virtual measures how the cost of a message grows with senders, with users and with the store. Only one server runs at a time,
@@ -55,87 +55,87 @@ func Virtual(ctx context.Context, p VirtualPlan, version string) (r *loadtest.Re
 	r.Versions.Kith = version
 	type scene struct {
 		users int
-		play  func(*stage, context.Context) error
+		play  func(*virtualLoad, context.Context) error
 	}
-	small := []scene{{p.FewUsers, (*stage).few}, {p.Senders, (*stage).busy}}
+	small := []scene{{p.FewUsers, (*virtualLoad).measureSmall}, {p.Senders, (*virtualLoad).measureBusy}}
 	found := &virtualCosts{plan: p}
-	for _, s := range slices.Concat(small, []scene{{p.Users, (*stage).many}}, small, []scene{{min(p.Stored, 1) * p.FewUsers, (*stage).full}}, small) {
+	for _, s := range slices.Concat(small, []scene{{p.Users, (*virtualLoad).measureManyUsers}}, small, []scene{{min(p.Stored, 1) * p.FewUsers, (*virtualLoad).measureLargeStore}}, small) {
 		if s.users == 0 {
 			continue
 		}
-		if err := p.onStage(ctx, s.users, found, r, s.play); err != nil {
+		if err := p.withServer(ctx, s.users, found, r, s.play); err != nil {
 			return r, err
 		}
 	}
 	return r, found.report(r)
 }
 
-// onStage starts a server, signs users in, and lets them play.
-func (p VirtualPlan) onStage(ctx context.Context, users int, found *virtualCosts, r *loadtest.Report, play func(*stage, context.Context) error) (err error) {
+// withServer starts a server, signs users in, and lets them play.
+func (p VirtualPlan) withServer(ctx context.Context, users int, found *virtualCosts, r *loadtest.Report, play func(*virtualLoad, context.Context) error) (err error) {
 	debug.FreeOSMemory() // Of the server before.
-	s := &stage{plan: p, pairs: users / 2, found: found, crowd: &virtual.Crowd{TextBytes: p.Size, InFlight: p.InFlight}}
+	s := &virtualLoad{plan: p, pairs: users / 2, found: found, population: &virtual.Population{TextBytes: p.Size, InFlight: p.InFlight}}
 	s.server, err = startServer(p.Plan, func(cfg *host.Config) (err error) {
-		s.crowd.Hub, err = session.NewHub(session.Config{Registry: cfg.Registry, Log: cfg.Log})
-		cfg.Listener, cfg.Online, cfg.MaxLoadedBytes = s.crowd.Hub, s.crowd.Hub.Online, p.EntityBytes
+		s.population.Hub, err = session.NewHub(session.Config{Registry: cfg.Registry, Log: cfg.Log})
+		cfg.Listener, cfg.Online, cfg.MaxLoadedBytes = s.population.Hub, s.population.Hub.Online, p.EntityBytes
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	defer func() {
-		r.Count(s.crowd.Counts())
+		r.Count(s.population.Counts())
 		err = errors.Join(err, s.stop())
 	}()
-	s.crowd.Tenant = s.tenant
-	s.crowd.Serve(s.host)
-	everybody := virtual.Round{Tables: p.FewSenders / 2, Visits: s.pairs, Messages: 2, Pair: func(n int) int { return n }}
-	if err := s.talk(ctx, "signing in", everybody); err != nil {
+	s.population.Tenant = s.tenant
+	s.population.Serve(s.host)
+	everybody := virtual.Round{Slots: p.FewSenders / 2, Exchanges: s.pairs, Messages: 2, Pair: func(n int) int { return n }}
+	if err := s.runRound(ctx, "signing in", everybody); err != nil {
 		return err
 	}
 	return play(s, ctx)
 }
 
-// few measures the small server.
-func (s *stage) few(ctx context.Context) error {
-	p, found := s.plan, s.found
-	if err := s.fill(ctx, p.FewSenders, p.FewStored); err != nil {
+// measureSmall measures the small server.
+func (l *virtualLoad) measureSmall(ctx context.Context) error {
+	p, found := l.plan, l.found
+	if err := l.fill(ctx, p.FewSenders, p.FewStored); err != nil {
 		return err
 	}
-	if err := s.measure(ctx, "young", &found.young, s.steady(p.FewSenders, youngGrowth*p.FewStored)); err != nil {
+	if err := l.measure(ctx, "young", &found.young, l.fixedRound(p.FewSenders, youngGrowth*p.FewStored)); err != nil {
 		return err
 	}
-	if err := s.measure(ctx, "few", &found.few, s.steady(p.FewSenders, p.Messages)); err != nil || p.Users == 0 {
+	if err := l.measure(ctx, "few", &found.few, l.fixedRound(p.FewSenders, p.Messages)); err != nil || p.Users == 0 {
 		return err
 	}
-	return s.measure(ctx, "few-wandering", &found.fewWandering, s.wandering(p.Messages))
+	return l.measure(ctx, "few-wandering", &found.fewRotating, l.rotatingRound(p.Messages))
 }
 
-// busy measures a server whose users all send.
-func (s *stage) busy(ctx context.Context) error {
-	if err := s.fill(ctx, s.plan.Senders, (1+youngGrowth)*s.plan.FewStored); err != nil {
+// measureBusy measures a server whose users all send.
+func (l *virtualLoad) measureBusy(ctx context.Context) error {
+	if err := l.fill(ctx, l.plan.Senders, (1+youngGrowth)*l.plan.FewStored); err != nil {
 		return err
 	}
-	return s.measure(ctx, "senders", &s.found.busy, s.steady(s.plan.Senders, s.plan.Messages))
+	return l.measure(ctx, "senders", &l.found.busy, l.fixedRound(l.plan.Senders, l.plan.Messages))
 }
 
-// many measures a server with many users, who are all signed in.
-func (s *stage) many(ctx context.Context) error {
-	p, found := s.plan, s.found
-	if err := s.fill(ctx, p.FewSenders, s.stored+p.FewStored); err != nil { // It loads their conversations.
+// measureManyUsers measures a server with many users, who are all signed in.
+func (l *virtualLoad) measureManyUsers(ctx context.Context) error {
+	p, found := l.plan, l.found
+	if err := l.fill(ctx, p.FewSenders, l.stored+p.FewStored); err != nil { // It loads their conversations.
 		return err
 	}
-	if err := s.measure(ctx, "users", &found.many, s.steady(p.FewSenders, rounds*p.Messages)); err != nil {
+	if err := l.measure(ctx, "users", &found.many, l.fixedRound(p.FewSenders, rounds*p.Messages)); err != nil {
 		return err
 	}
-	if err := s.measure(ctx, "wandering", &found.manyWandering, s.wandering(rounds*p.Messages)); err != nil {
+	if err := l.measure(ctx, "wandering", &found.manyRotating, l.rotatingRound(rounds*p.Messages)); err != nil {
 		return err
 	}
 	// The server only estimates what its entities take. The heap that they leave behind shows whether it is right.
 	with := liveHeap()
-	found.estimated = s.host.LoadedBytes()
-	s.clock.skipped.Add(int64(unloadAfter))
-	s.host.Tick()
-	if err := s.rest(ctx); err != nil {
+	found.estimated = l.host.LoadedBytes()
+	l.clock.skipped.Add(int64(unloadAfter))
+	l.host.Tick()
+	if err := l.awaitIdle(ctx); err != nil {
 		return err
 	}
 	found.sessionsHeap = liveHeap()
@@ -143,76 +143,76 @@ func (s *stage) many(ctx context.Context) error {
 	return nil
 }
 
-// full measures a server with a large store.
-func (s *stage) full(ctx context.Context) error {
-	if err := s.fill(ctx, s.plan.FewSenders, s.plan.Stored); err != nil {
+// measureLargeStore measures a server with a large store.
+func (l *virtualLoad) measureLargeStore(ctx context.Context) error {
+	if err := l.fill(ctx, l.plan.FewSenders, l.plan.Stored); err != nil {
 		return err
 	}
-	return s.measure(ctx, "store", &s.found.full, s.steady(s.plan.FewSenders, rounds*s.plan.Messages))
+	return l.measure(ctx, "store", &l.found.full, l.fixedRound(l.plan.FewSenders, rounds*l.plan.Messages))
 }
 
 // fill sends until the store has so many messages.
-func (s *stage) fill(ctx context.Context, senders, stored int) error {
-	if stored <= s.stored {
+func (l *virtualLoad) fill(ctx context.Context, senders, stored int) error {
+	if stored <= l.stored {
 		return nil
 	}
-	return s.talk(ctx, "filling", s.steady(senders, stored-s.stored))
+	return l.runRound(ctx, "filling", l.fixedRound(senders, stored-l.stored))
 }
 
-// steady returns a round of about so many messages, from the same senders all the time. They are spread over all users.
-func (s *stage) steady(senders, messages int) virtual.Round {
+// fixedRound returns a round of about so many messages, from the same senders all the time. They are spread over all users.
+func (l *virtualLoad) fixedRound(senders, messages int) virtual.Round {
 	tables := senders / 2
-	return virtual.Round{Tables: tables, Visits: tables, Messages: (messages + tables - 1) / tables, Pair: func(n int) int { return n * s.pairs / tables }}
+	return virtual.Round{Slots: tables, Exchanges: tables, Messages: (messages + tables - 1) / tables, Pair: func(n int) int { return n * l.pairs / tables }}
 }
 
-// wandering returns a round in which each of a pair sends one burst, and then another pair has its turn, in random order. No pair has a
+// rotatingRound returns a round in which each of a pair sends one burst, and then another pair has its turn, in random order. No pair has a
 // second turn before all have had one.
-func (s *stage) wandering(messages int) virtual.Round {
-	order, burst := rand.Perm(s.pairs), 2*s.plan.InFlight
-	return virtual.Round{Tables: s.plan.FewSenders / 2, Visits: (messages + burst - 1) / burst, Messages: burst, Pair: func(n int) int { return order[n%len(order)] }}
+func (l *virtualLoad) rotatingRound(messages int) virtual.Round {
+	order, burst := rand.Perm(l.pairs), 2*l.plan.InFlight
+	return virtual.Round{Slots: l.plan.FewSenders / 2, Exchanges: (messages + burst - 1) / burst, Messages: burst, Pair: func(n int) int { return order[n%len(order)] }}
 }
 
-// talk runs a round, and watches the memory of the entities meanwhile.
-func (s *stage) talk(ctx context.Context, what string, r virtual.Round) error {
-	shown := s.plan.Progress.Stage(what, r.Visits*r.Messages)
+// runRound runs a round, and watches the memory of the entities meanwhile.
+func (l *virtualLoad) runRound(ctx context.Context, what string, r virtual.Round) error {
+	shown := l.plan.Progress.Stage(what, r.Exchanges*r.Messages)
 	r.Tick = func(messages int) {
-		s.found.mostLoaded = max(s.found.mostLoaded, s.host.LoadedBytes())
+		l.found.mostLoaded = max(l.found.mostLoaded, l.host.LoadedBytes())
 		shown(messages)
 	}
-	s.stored += r.Visits * r.Messages
-	return s.crowd.Talk(ctx, r)
+	l.stored += r.Exchanges * r.Messages
+	return l.population.Run(ctx, r)
 }
 
 // measure adds the CPU time of a round's messages, with the compactions and the collection of garbage that they cause. Then it
 // compares some histories.
-func (s *stage) measure(ctx context.Context, name string, costs *[]float64, r virtual.Round) error {
-	if err := s.rest(ctx); err != nil {
+func (l *virtualLoad) measure(ctx context.Context, name string, costs *[]float64, r virtual.Round) error {
+	if err := l.awaitIdle(ctx); err != nil {
 		return err
 	}
 	runtime.GC()
 	file := ""
-	if s.plan.Profile != "" {
-		file = s.plan.Profile + "." + name
+	if l.plan.Profile != "" {
+		file = l.plan.Profile + "." + name
 	}
 	stop, err := profileSelf(file)
 	if err != nil {
 		return err
 	}
-	used, err := s.cpuOf(ctx, func() error { return s.talk(ctx, result.Measuring, r) })
+	used, err := l.cpuOf(ctx, func() error { return l.runRound(ctx, result.Measuring, r) })
 	if err = errors.Join(err, stop()); err != nil {
 		return err
 	}
-	owed, err := owedToCollector()
+	owed, err := pendingGCCost()
 	if err != nil {
 		return err
 	}
-	*costs = append(*costs, loadtest.Micros(used+owed)/float64(r.Visits*r.Messages))
-	return s.readBack()
+	*costs = append(*costs, loadtest.Micros(used+owed)/float64(r.Exchanges*r.Messages))
+	return l.readBack()
 }
 
-// owedToCollector returns the part of the next collection that the garbage so far has caused. With a large heap, collections are
+// pendingGCCost returns the part of the next collection that the garbage so far has caused. With a large heap, collections are
 // rare and long, and a measurement would otherwise have one or none by chance.
-func owedToCollector() (time.Duration, error) {
+func pendingGCCost() (time.Duration, error) {
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/goal:bytes"}}
 	metrics.Read(heap)
 	now, live, goal := float64(heap[0].Value.Uint64()), float64(heap[1].Value.Uint64()), float64(heap[2].Value.Uint64())
@@ -233,11 +233,11 @@ func liveHeap() int64 {
 }
 
 // readBack compares the history of some of the last visits with what was sent.
-func (s *stage) readBack() error {
-	last := s.crowd.Last()
+func (l *virtualLoad) readBack() error {
+	last := l.population.Last()
 	for i := 0; i < len(last); i += max(1, len(last)/loadtest.ReadConversations) {
 		err := loadtest.CompareHistory(last[i], false, func(req *pb.HistoryRequest) (*pb.HistoryResponse, error) {
-			page, err := s.callAs(last[i].People[0].Name, req)
+			page, err := l.callAs(last[i].Users[0].Name, req)
 			if err != nil {
 				return nil, err
 			}

@@ -23,8 +23,8 @@ const (
 type virtualCosts struct {
 	plan VirtualPlan
 
-	young, few, fewWandering        []float64 // on the small server
-	busy, many, manyWandering, full []float64
+	young, few, fewRotating        []float64 // on the small server
+	busy, many, manyRotating, full []float64
 
 	mostLoaded   int64 // bytes of entities by the server's estimate, at any time
 	estimated    int64 // the same after the wandering
@@ -38,14 +38,14 @@ func (c *virtualCosts) report(r *loadtest.Report) error {
 	compare := func(name, row, few string, small, large []float64) {
 		if len(large) > 0 {
 			r.More.Row(row, result.CPU(name+"_cpu", "CPU per message", mean(large)), result.CPU(name+"_base_cpu", "with "+few, mean(small)),
-				result.Ratio(name+"_ratio", "ratio", mean(large), mean(small)).WithGoal(growthGoal).OnTop(row))
+				result.Ratio(name+"_ratio", "ratio", mean(large), mean(small)).WithGoal(growthGoal).AsHeadline(row))
 		}
 	}
 	r.More.Row("small server", result.CPU("cpu_per_message", "CPU per message", mean(c.few)),
 		result.Fact("small_spread", "highest to lowest", slices.Max(c.few)/slices.Min(c.few), result.Times))
 	compare("senders", number(p.Senders)+" active senders", number(p.FewSenders), c.few, c.busy)
 	compare("users", number(p.Users)+" users, the same "+number(p.FewSenders)+" active", number(p.FewUsers), c.few, c.many)
-	compare("wandering", number(p.Users)+" users who take turns", number(p.FewUsers), c.fewWandering, c.manyWandering)
+	compare("wandering", number(p.Users)+" users who take turns", number(p.FewUsers), c.fewRotating, c.manyRotating)
 	compare("store", number(p.Stored)+" stored messages", number(p.FewStored), c.young, c.full)
 	r.More.Row("entities", result.Cost("entities_most", "at most", float64(c.mostLoaded), result.Bytes),
 		result.Fact("entities_bound", "bound", float64(p.EntityBytes), result.Bytes))
@@ -58,10 +58,10 @@ func (c *virtualCosts) report(r *loadtest.Report) error {
 	if slices.Max(c.few) > unevenAbove*slices.Min(c.few) {
 		r.Warnings = append(r.Warnings, "The small server's cost has changed during the run, so the ratios are uncertain. Something else may have used the machine.")
 	}
-	return c.judgeBound(r)
+	return c.checkBound(r)
 }
 
-func (c *virtualCosts) judgeBound(r *loadtest.Report) error {
+func (c *virtualCosts) checkBound(r *loadtest.Report) error {
 	bound, most := float64(c.plan.EntityBytes), float64(max(c.mostLoaded, c.entitiesHeap))
 	switch {
 	case most > busyAllowance*bound:

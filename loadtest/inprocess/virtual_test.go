@@ -14,7 +14,7 @@ import (
 	"kith/loadtest/inprocess/virtual"
 )
 
-func TestAVirtualLoadComparesEachLargeServerWithTheSmallOne(t *testing.T) {
+func TestVirtual_ComparesLargeServersWithSmall(t *testing.T) {
 	p := VirtualPlan{
 		Plan:     loadtest.Plan{Kind: "virtual", Users: 60, Senders: 8, Stored: 100, Messages: 40, InFlight: 2, Size: 64, InMemory: true, Dir: t.TempDir()},
 		FewUsers: 6, FewSenders: 4, FewStored: 10, EntityBytes: 1 << 30,
@@ -34,34 +34,34 @@ func TestAVirtualLoadComparesEachLargeServerWithTheSmallOne(t *testing.T) {
 	}
 }
 
-func TestTheBoundOnEntitiesIsJudgedByTheEstimateAndByTheHeap(t *testing.T) {
+func TestVirtual_ChecksEntityBoundByEstimateAndHeap(t *testing.T) {
 	for _, c := range []struct {
 		loaded, heap int64
 		code         exit.Code
 		says         string
 	}{{1100, 900, exit.Held, "reached"}, {300, 300, exit.Held, "not tested"}, {2000, 900, exit.Missed, ""}, {1000, 2000, exit.Missed, ""}} {
 		r := &loadtest.Report{}
-		err := (&virtualCosts{plan: VirtualPlan{EntityBytes: 1000}, mostLoaded: c.loaded, entitiesHeap: c.heap}).judgeBound(r)
+		err := (&virtualCosts{plan: VirtualPlan{EntityBytes: 1000}, mostLoaded: c.loaded, entitiesHeap: c.heap}).checkBound(r)
 		if said := strings.Join(append(r.Checked, r.Warnings...), " "); exit.Of(err) != c.code || !strings.Contains(said, c.says) {
 			t.Errorf("%+v: %q, %v", c, said, err)
 		}
 	}
 }
 
-// A forgetful is a hub that, once told to, hears of no more events.
-type forgetful struct {
+// A lossyHub is a hub that, once told to, hears of no more events.
+type lossyHub struct {
 	*session.Hub
-	deaf atomic.Bool
+	dropEvents atomic.Bool
 }
 
-func (f *forgetful) Published(e *entity.Event) {
-	if !f.deaf.Load() {
-		f.Hub.Published(e)
+func (h *lossyHub) Published(e *entity.Event) {
+	if !h.dropEvents.Load() {
+		h.Hub.Published(e)
 	}
 }
 
-func TestAVirtualCrowdNoticesMessagesThatDoNotArrive(t *testing.T) {
-	hub := &forgetful{}
+func TestVirtual_DetectsLostMessages(t *testing.T) {
+	hub := &lossyHub{}
 	server, err := startServer(loadtest.Plan{InMemory: true, Dir: t.TempDir()}, func(cfg *host.Config) (err error) {
 		hub.Hub, err = session.NewHub(session.Config{Registry: cfg.Registry})
 		cfg.Listener = hub
@@ -71,19 +71,19 @@ func TestAVirtualCrowdNoticesMessagesThatDoNotArrive(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = server.stop() }() // It is not what is tested.
-	crowd := &virtual.Crowd{Hub: hub.Hub, Tenant: server.tenant, TextBytes: 64, InFlight: 1}
+	crowd := &virtual.Population{Hub: hub.Hub, Tenant: server.tenant, TextBytes: 64, InFlight: 1}
 	crowd.Serve(server.host)
-	round := virtual.Round{Tables: 1, Visits: 1, Messages: 2, Pair: func(int) int { return 0 }, Tick: func(int) {}}
-	if err := crowd.Talk(t.Context(), round); err != nil {
+	round := virtual.Round{Slots: 1, Exchanges: 1, Messages: 2, Pair: func(int) int { return 0 }, Tick: func(int) {}}
+	if err := crowd.Run(t.Context(), round); err != nil {
 		t.Fatal(err)
 	}
-	hub.deaf.Store(true)
+	hub.dropEvents.Store(true)
 	round.Tick = func(int) {
 		if server.host.Idle() {
-			crowd.Patience = time.Millisecond
+			crowd.Timeout = time.Millisecond
 		}
 	}
-	if err := crowd.Talk(t.Context(), round); exit.Of(err) != exit.Wrong || crowd.Counts().Lost == 0 {
+	if err := crowd.Run(t.Context(), round); exit.Of(err) != exit.Wrong || crowd.Counts().Lost == 0 {
 		t.Errorf("the counts are %+v, %v; want lost messages", crowd.Counts(), err)
 	}
 }

@@ -15,19 +15,19 @@ import (
 	"strings"
 )
 
-// A What is the type of an event in the channel.
-type What uint8
+// A Kind is the type of an event in the channel.
+type Kind uint8
 
 // What can happen.
 const (
-	Said   What = iota // Nick has said Text
+	Said   Kind = iota // Nick has said Text
 	Joined             // Nick has joined
 	Left               // Nick has left
 )
 
 // A Line is one event in the channel.
 type Line struct {
-	What   What
+	Kind   Kind
 	Nick   string
 	Text   string // if Said; an action begins with "/me "
 	Minute int    // minute of the day; -1 for lines without a time
@@ -126,8 +126,8 @@ func UserID(nick string) string {
 	return strings.ToValidUTF8(id[:min(len(id), maxUserID)], "")
 }
 
-// Words returns the text to send. IRC allows empty messages, Kith does not.
-func (l Line) Words() string {
+// MessageText returns the text to send. IRC allows empty messages, Kith does not.
+func (l Line) MessageText() string {
 	if l.Text == "" {
 		return " "
 	}

@@ -44,7 +44,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-func TestUnknownLinesAreCounted(t *testing.T) {
+func TestRead_CountsUnknownLines(t *testing.T) {
 	strange, err := Read(strings.NewReader("[11:22] <guzu> hi\nhello\n[11:22] hello\n===\n"), func(Line) error { return nil })
 	if err != nil || strange != 3 {
 		t.Errorf("%d unknown lines (%v), want 3", strange, err)

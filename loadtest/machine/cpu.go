@@ -55,20 +55,20 @@ func (t Times) BusySince(before Times) float64 {
 	return max(float64(t.Cores)*t.At.Sub(before.At).Seconds()-(t.Idle-before.Idle)-(t.Stolen-before.Stolen), 0)
 }
 
-// A Census is the processors and all processes at one moment. It takes some milliseconds.
-type Census struct {
+// A Snapshot is the processors and all processes at one moment. It takes some milliseconds.
+type Snapshot struct {
 	times     Times
 	self      int
 	processes map[int]procfs.ProcStat
 }
 
-// TakeCensus returns nil on a system without /proc.
-func TakeCensus() *Census {
+// TakeSnapshot returns nil on a system without /proc.
+func TakeSnapshot() *Snapshot {
 	all, err := procfs.AllProcs()
 	if err != nil {
 		return nil
 	}
-	c := &Census{self: os.Getpid(), processes: map[int]procfs.ProcStat{}}
+	c := &Snapshot{self: os.Getpid(), processes: map[int]procfs.ProcStat{}}
 	for _, p := range all {
 		if stat, err := p.Stat(); err == nil { // Else it has ended meanwhile.
 			c.processes[p.PID] = stat
@@ -98,8 +98,8 @@ func StartedAt(seconds float64) (pid int) {
 	return pid
 }
 
-// A Use says who has had the processors for some time, in seconds of CPU. The zero value is no time.
-type Use struct {
+// A CPUUsage says who has had the processors for some time, in seconds of CPU. The zero value is no time.
+type CPUUsage struct {
 	seconds, capacity float64 // that have passed; the same for all cores
 	load              float64 // this process, and those that it has started besides the server
 	server            float64
@@ -112,7 +112,7 @@ type Use struct {
 const kernelThread = 0x00200000
 
 // Add adds the time between two censuses. servers are the processes of the server, whoever has started them.
-func (u *Use) Add(before, after *Census, servers []int) {
+func (u *CPUUsage) Add(before, after *Snapshot, servers []int) {
 	if before == nil || after == nil {
 		return
 	}
@@ -142,24 +142,24 @@ func (u *Use) Add(before, after *Census, servers []int) {
 }
 
 // family returns the seconds of all processes of the run. Those that have ended are in the times of their parents.
-func (c *Census) family(servers []int) (seconds float64) {
-	for pid, p := range c.processes {
-		if c.belongs(pid, servers) {
+func (s *Snapshot) family(servers []int) (seconds float64) {
+	for pid, p := range s.processes {
+		if s.belongs(pid, servers) {
 			seconds += p.CPUTime() + float64(p.CUTime+p.CSTime)/ticks
 		}
 	}
 	return seconds
 }
 
-func (c *Census) belongs(pid int, servers []int) bool {
-	for range len(c.processes) { // Ids can be used again during a census, so parents could form a circle.
+func (s *Snapshot) belongs(pid int, servers []int) bool {
+	for range len(s.processes) { // Ids can be used again during a census, so parents could form a circle.
 		if pid == 0 {
 			break
 		}
-		if pid == c.self || slices.Contains(servers, pid) {
+		if pid == s.self || slices.Contains(servers, pid) {
 			return true
 		}
-		pid = c.processes[pid].PPID
+		pid = s.processes[pid].PPID
 	}
 	return false
 }
@@ -174,7 +174,7 @@ const (
 )
 
 // Figures returns the shares, in cores.
-func (u *Use) Figures() (all result.Figures) {
+func (u *CPUUsage) Figures() (all result.Figures) {
 	if u.seconds < leastSeconds {
 		return nil
 	}
@@ -191,7 +191,7 @@ func (u *Use) Figures() (all result.Figures) {
 }
 
 // Warnings say who has spoiled the figures.
-func (u *Use) Warnings() (all []string) {
+func (u *CPUUsage) Warnings() (all []string) {
 	if u.seconds < leastSeconds {
 		return nil
 	}
@@ -208,7 +208,7 @@ func (u *Use) Warnings() (all []string) {
 	return all
 }
 
-func (u *Use) names() string {
+func (u *CPUUsage) names() string {
 	names := slices.SortedFunc(maps.Keys(u.byName), func(a, b string) int { return cmp.Compare(u.byName[b], u.byName[a]) })
 	names = slices.DeleteFunc(names, func(name string) bool { return u.byName[name] < u.foreign/20 })
 	if len(names) == 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-func TestTheLimitsOfAContainerAreStatedAndNoSecretIs(t *testing.T) {
+func TestDescribe_ReportsContainerLimitsWithoutSecrets(t *testing.T) {
 	for version, files := range map[string]map[string]string{
 		"2": {"proc/self/cgroup": "0::/a/b", "sys/fs/cgroup/a/b/cpu.max": "max 100000", "sys/fs/cgroup/a/cpu.max": "150000 100000", "sys/fs/cgroup/a/memory.max": "1073741824"},
 		"1": {
@@ -36,9 +36,9 @@ func TestTheLimitsOfAContainerAreStatedAndNoSecretIs(t *testing.T) {
 const self, server, child, kernel, stranger = 10, 11, 12, 13, 14
 
 // tenSeconds returns the use of two cores, in which some processes have had so many seconds.
-func tenSeconds(seconds map[int]uint, stolen float64) *Use {
-	census := func(at time.Duration) *Census {
-		return &Census{self: self, times: Times{At: time.Time{}.Add(at), Cores: 2}, processes: map[int]procfs.ProcStat{
+func tenSeconds(seconds map[int]uint, stolen float64) *CPUUsage {
+	census := func(at time.Duration) *Snapshot {
+		return &Snapshot{self: self, times: Times{At: time.Time{}.Add(at), Cores: 2}, processes: map[int]procfs.ProcStat{
 			self: {PPID: 1}, server: {PPID: 1, UTime: 5000}, child: {PPID: self}, kernel: {Flags: kernelThread}, stranger: {PPID: 1, Comm: "compiler"},
 		}}
 	}
@@ -49,12 +49,12 @@ func tenSeconds(seconds map[int]uint, stolen float64) *Use {
 		p.UTime += s * ticks
 		after.processes[pid], after.times.Idle = p, after.times.Idle-float64(s)
 	}
-	u := &Use{}
+	u := &CPUUsage{}
 	u.Add(before, after, []int{server})
 	return u
 }
 
-func TestEachSecondOfTheProcessorsIsPutDownToWhoHadIt(t *testing.T) {
+func TestCPUUsage_AttributesEverySecond(t *testing.T) {
 	figures := tenSeconds(map[int]uint{self: 2, child: 1, server: 6, kernel: 1, stranger: 5}, 2).Figures()
 	for name, want := range map[string]float64{"load_cores": 0.3, "server_cores": 0.6, "kernel_cores": 0.1, "foreign_cores": 0.5, "stolen_cores": 0.2} {
 		if f, _ := figures.Find(name); f.Value != want {
@@ -63,8 +63,8 @@ func TestEachSecondOfTheProcessorsIsPutDownToWhoHadIt(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatSpoilsTheFiguresIsWarnedOf(t *testing.T) {
-	for want, u := range map[string]*Use{
+func TestCPUUsage_WarnsOnlyOfInterference(t *testing.T) {
+	for want, u := range map[string]*CPUUsage{
 		"[]": tenSeconds(map[int]uint{self: 5, server: 11, kernel: 3, stranger: 1}, 0),
 		"[Other programs used 25 % of the processors (among them compiler).": tenSeconds(map[int]uint{server: 10, stranger: 5}, 0),
 		"[The host of this virtual machine gave 20 %":                        tenSeconds(map[int]uint{server: 10}, 4),

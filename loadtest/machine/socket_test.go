@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestASocketTakesOneObjectOfEachOfItsCaches(t *testing.T) {
+func TestSocketBytes_CountsOneObjectPerCache(t *testing.T) {
 	const slabinfo = `slabinfo - version: 2.1
 TCPv6   48  48 2624 12 8 : tunables 0 0 0
 TCP    154 923 2000 16 8 : tunables 0 0 0

@@ -5,25 +5,25 @@ import (
 	"testing"
 )
 
-func TestASealedTextOpensAsItWasWritten(t *testing.T) {
-	s := NewSeal()
+func TestSigner_RoundTrips(t *testing.T) {
+	s := NewSigner()
 	for _, size := range []int{MinTextBytes, 64, 127, 128, 4096} {
 		text := []byte(strings.Repeat("é.", size)[:size])
 		s.Write(text, 123_456, MaxSenders-1, 1<<40+7)
-		conversation, sender, n, ok := s.Open(text)
+		conversation, sender, n, ok := s.Verify(text)
 		if !ok || conversation != 123_456 || sender != MaxSenders-1 || n != 1<<40+7 {
 			t.Errorf("a text of %d bytes opens as conversation %d, sender %d, message %d, %v", size, conversation, sender, n, ok)
 		}
 	}
 }
 
-func TestAChangedTextDoesNotOpen(t *testing.T) {
-	s := NewSeal()
+func TestSigner_RejectsAlteredText(t *testing.T) {
+	s := NewSigner()
 	text := []byte(strings.Repeat("x", 128))
 	s.Write(text, 1, 2, 3)
 	refuse := func(what string, b []byte) {
 		t.Helper()
-		if _, _, _, ok := s.Open(b); ok {
+		if _, _, _, ok := s.Verify(b); ok {
 			t.Errorf("a changed text opens: %s", what)
 		}
 	}
@@ -36,99 +36,104 @@ func TestAChangedTextDoesNotOpen(t *testing.T) {
 	refuse("cut at the front", text[1:])
 	refuse("longer", append(append([]byte{}, text...), '0'))
 	refuse("empty", nil)
-	if _, _, _, ok := NewSeal().Open(text); ok {
+	if _, _, _, ok := NewSigner().Verify(text); ok {
 		t.Error("a text opens under another run's key")
 	}
 }
 
-// talk is a conversation of three people, two of whom send, and its seqs.
-type talk struct {
-	*Account
+// testConversation is a conversation of three people, two of whom send, and its seqs.
+type testConversation struct {
+	*Checker
 	seq   uint64
 	freed [2]int
 }
 
-func newTalk(hearOwn bool) *talk {
-	w := &talk{Account: NewAccount(NewSeal(), Rules{Number: 7, Members: 3, Senders: 2, InFlight: 4, HearOwn: hearOwn})}
+func newTestConversation(hearOwn bool) *testConversation {
+	w := &testConversation{Checker: NewChecker(NewSigner(), Config{Number: 7, Members: 3, Senders: 2, InFlight: 4, HearOwn: hearOwn})}
 	w.Free = func(sender int) { w.freed[sender]++ }
 	return w
 }
 
-// said is a message that was sent in the test.
-type said struct {
+// sentMessage is a message that was sent in the test.
+type sentMessage struct {
 	from int
 	n    uint64
 	seq  uint64
 	text []byte
 }
 
-// say sends a message and gives it the next seq, like the server.
-func (w *talk) say(from int) said {
+// send sends a message and gives it the next seq, like the server.
+func (c *testConversation) send(from int) sentMessage {
 	text := make([]byte, MinTextBytes)
-	n := w.Send(from, text, 1)
-	w.seq++
-	return said{from, n, w.seq, text}
+	n := c.Send(from, text, 1)
+	c.seq++
+	return sentMessage{from, n, c.seq, text}
 }
 
-func (w *talk) ack(m said)          { w.Acked(m.from, m.n, m.seq) }
-func (w *talk) hear(to int, m said) { w.Delivered(to, m.seq, m.text) }
-func (w *talk) all(m said)          { w.ack(m); w.hear(0, m); w.hear(1, m); w.hear(2, m) }
+func (c *testConversation) ack(m sentMessage)             { c.Acked(m.from, m.n, m.seq) }
+func (c *testConversation) deliver(to int, m sentMessage) { c.Delivered(to, m.seq, m.text) }
+func (c *testConversation) all(m sentMessage) {
+	c.ack(m)
+	c.deliver(0, m)
+	c.deliver(1, m)
+	c.deliver(2, m)
+}
 
-func TestCorrectBehaviourIsAccepted(t *testing.T) {
+func TestChecker_AcceptsCorrectDelivery(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		does func(w *talk)
+		does func(w *testConversation)
 		want Counts
 	}{
-		{"everything arrives", func(w *talk) {
+		{"everything arrives", func(w *testConversation) {
 			for range 100 {
-				w.all(w.say(0))
-				w.all(w.say(1))
+				w.all(w.send(0))
+				w.all(w.send(1))
 			}
 		}, Counts{Sent: 200, Acked: 200, Delivered: 400}},
-		{"deliveries come before the acknowledgement", func(w *talk) {
-			m := w.say(0)
-			w.hear(0, m)
-			w.hear(1, m)
-			w.hear(2, m)
+		{"deliveries come before the acknowledgement", func(w *testConversation) {
+			m := w.send(0)
+			w.deliver(0, m)
+			w.deliver(1, m)
+			w.deliver(2, m)
 			w.ack(m)
 		}, Counts{Sent: 1, Acked: 1, Delivered: 2}},
-		{"members are at different places", func(w *talk) {
-			a, b := w.say(0), w.say(1)
+		{"members are at different places", func(w *testConversation) {
+			a, b := w.send(0), w.send(1)
 			w.ack(b)
-			w.hear(2, a)
-			w.hear(2, b)
-			w.hear(0, a)
-			w.hear(0, b)
-			w.hear(1, a)
-			w.hear(1, b)
+			w.deliver(2, a)
+			w.deliver(2, b)
+			w.deliver(0, a)
+			w.deliver(0, b)
+			w.deliver(1, a)
+			w.deliver(1, b)
 			w.ack(a)
 		}, Counts{Sent: 2, Acked: 2, Delivered: 4}},
-		{"other events have seqs, too", func(w *talk) {
-			w.all(w.say(0))
+		{"other events have seqs, too", func(w *testConversation) {
+			w.all(w.send(0))
 			w.seq++
 			for i := range 3 {
 				w.Passed(i, w.seq)
 			}
-			w.all(w.say(0))
+			w.all(w.send(0))
 		}, Counts{Sent: 2, Acked: 2, Delivered: 4}},
-		{"the log began before the run", func(w *talk) {
+		{"the log began before the run", func(w *testConversation) {
 			w.seq = 5000
-			w.all(w.say(0))
+			w.all(w.send(0))
 		}, Counts{Sent: 1, Acked: 1, Delivered: 2}},
-		{"nobody knows whether a message was done, and it was not", func(w *talk) {
-			w.say(0)
+		{"nobody knows whether a message was done, and it was not", func(w *testConversation) {
+			w.send(0)
 			w.seq--
-			w.all(w.say(1))
+			w.all(w.send(1))
 		}, Counts{Sent: 2, Acked: 1, Delivered: 2, Unknown: 1}},
-		{"nobody knows, and it was: its acknowledgement is missing", func(w *talk) {
-			m := w.say(0)
-			w.hear(0, m)
-			w.hear(1, m)
-			w.hear(2, m)
+		{"nobody knows, and it was: its acknowledgement is missing", func(w *testConversation) {
+			m := w.send(0)
+			w.deliver(0, m)
+			w.deliver(1, m)
+			w.deliver(2, m)
 		}, Counts{Sent: 1, Delivered: 2}},
 	} {
-		w := newTalk(true)
+		w := newTestConversation(true)
 		c.does(w)
 		if got := w.Finish(); got != c.want {
 			t.Errorf("%s: %+v, want %+v; %q", c.name, got, c.want, w.Faults())
@@ -139,136 +144,136 @@ func TestCorrectBehaviourIsAccepted(t *testing.T) {
 	}
 }
 
-func TestFaultsAreCounted(t *testing.T) {
+func TestChecker_CountsFaults(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		does func(w *talk)
+		does func(w *testConversation)
 		want Counts // without Sent, Acked and Delivered
 	}{
-		{"a delivery is lost", func(w *talk) {
-			m := w.say(0)
+		{"a delivery is lost", func(w *testConversation) {
+			m := w.send(0)
 			w.ack(m)
-			w.hear(0, m)
-			w.hear(1, m)
-			w.all(w.say(0))
+			w.deliver(0, m)
+			w.deliver(1, m)
+			w.all(w.send(0))
 		}, Counts{Lost: 1}},
-		{"the last delivery is lost", func(w *talk) {
-			m := w.say(0)
+		{"the last delivery is lost", func(w *testConversation) {
+			m := w.send(0)
 			w.ack(m)
-			w.hear(0, m)
-			w.hear(1, m)
+			w.deliver(0, m)
+			w.deliver(1, m)
 		}, Counts{Lost: 1}},
-		{"an acknowledged message reaches nobody", func(w *talk) { w.ack(w.say(0)) }, Counts{Lost: 3}},
-		{"the sender does not hear their own message", func(w *talk) {
-			m := w.say(0)
+		{"an acknowledged message reaches nobody", func(w *testConversation) { w.ack(w.send(0)) }, Counts{Lost: 3}},
+		{"the sender does not hear their own message", func(w *testConversation) {
+			m := w.send(0)
 			w.ack(m)
-			w.hear(1, m)
-			w.hear(2, m)
+			w.deliver(1, m)
+			w.deliver(2, m)
 		}, Counts{Lost: 1}},
-		{"one heard it, so the others must, acknowledged or not", func(w *talk) { w.hear(1, w.say(0)) }, Counts{Lost: 2}},
-		{"a delivery is duplicated", func(w *talk) {
-			m := w.say(0)
+		{"one heard it, so the others must, acknowledged or not", func(w *testConversation) { w.deliver(1, w.send(0)) }, Counts{Lost: 2}},
+		{"a delivery is duplicated", func(w *testConversation) {
+			m := w.send(0)
 			w.all(m)
-			w.hear(2, m)
+			w.deliver(2, m)
 		}, Counts{Duplicated: 1}},
-		{"it is duplicated under a seq of its own", func(w *talk) {
-			m := w.say(0)
+		{"it is duplicated under a seq of its own", func(w *testConversation) {
+			m := w.send(0)
 			w.all(m)
 			w.seq++
 			w.Delivered(2, w.seq, m.text)
 		}, Counts{Duplicated: 1}},
-		{"an acknowledgement is duplicated", func(w *talk) {
-			m := w.say(0)
+		{"an acknowledgement is duplicated", func(w *testConversation) {
+			m := w.send(0)
 			w.all(m)
 			w.ack(m)
 		}, Counts{Duplicated: 1}},
-		{"a message is acknowledged that was not sent", func(w *talk) { w.Acked(0, 3, 1) }, Counts{Duplicated: 1}},
-		{"somebody is acknowledged who does not send", func(w *talk) { w.Acked(2, 0, 1) }, Counts{Duplicated: 1}},
-		{"a text is changed", func(w *talk) {
-			m := w.say(0)
+		{"a message is acknowledged that was not sent", func(w *testConversation) { w.Acked(0, 3, 1) }, Counts{Duplicated: 1}},
+		{"somebody is acknowledged who does not send", func(w *testConversation) { w.Acked(2, 0, 1) }, Counts{Duplicated: 1}},
+		{"a text is changed", func(w *testConversation) {
+			m := w.send(0)
 			w.ack(m)
-			w.hear(0, m)
-			w.hear(1, m)
+			w.deliver(0, m)
+			w.deliver(1, m)
 			m.text = append([]byte{}, m.text...)
 			m.text[MinTextBytes/2] ^= 1
-			w.hear(2, m)
+			w.deliver(2, m)
 		}, Counts{Lost: 1, Duplicated: 1}},
-		{"a message of another conversation comes here", func(w *talk) {
+		{"a message of another conversation comes here", func(w *testConversation) {
 			text := make([]byte, MinTextBytes)
-			w.seal.Write(text, 8, 0, 0)
-			w.say(0)
+			w.signer.Write(text, 8, 0, 0)
+			w.send(0)
 			w.Delivered(1, 1, text)
 		}, Counts{Duplicated: 1, Unknown: 1}},
-		{"a message comes before it was sent", func(w *talk) {
+		{"a message comes before it was sent", func(w *testConversation) {
 			text := make([]byte, MinTextBytes)
-			w.seal.Write(text, 7, 0, 0)
+			w.signer.Write(text, 7, 0, 0)
 			w.Delivered(1, 1, text)
 		}, Counts{Duplicated: 1}},
-		{"two messages of one sender are swapped", func(w *talk) {
-			a, b := w.say(0), w.say(0)
+		{"two messages of one sender are swapped", func(w *testConversation) {
+			a, b := w.send(0), w.send(0)
 			for i := range 2 {
-				w.hear(i, a)
-				w.hear(i, b)
+				w.deliver(i, a)
+				w.deliver(i, b)
 			}
-			w.hear(2, b)
-			w.hear(2, a)
+			w.deliver(2, b)
+			w.deliver(2, a)
 			w.ack(a)
 			w.ack(b)
 		}, Counts{Reordered: 1}},
-		{"two messages of two senders are swapped", func(w *talk) {
-			a, b := w.say(0), w.say(1)
+		{"two messages of two senders are swapped", func(w *testConversation) {
+			a, b := w.send(0), w.send(1)
 			for i := range 2 {
-				w.hear(i, a)
-				w.hear(i, b)
+				w.deliver(i, a)
+				w.deliver(i, b)
 			}
-			w.hear(2, b)
-			w.hear(2, a)
+			w.deliver(2, b)
+			w.deliver(2, a)
 			w.ack(a)
 			w.ack(b)
 		}, Counts{Reordered: 1}},
-		{"they are swapped under seqs that rise", func(w *talk) {
-			a, b := w.say(0), w.say(1)
+		{"they are swapped under seqs that rise", func(w *testConversation) {
+			a, b := w.send(0), w.send(1)
 			for i := range 2 {
-				w.hear(i, a)
-				w.hear(i, b)
+				w.deliver(i, a)
+				w.deliver(i, b)
 			}
 			w.Delivered(2, a.seq, b.text)
 			w.Delivered(2, b.seq, a.text)
 			w.ack(a)
 			w.ack(b)
 		}, Counts{Reordered: 2}}, // Each gets a seq that differs from the one of the others.
-		{"a seq is left out for one member", func(w *talk) {
-			w.all(w.say(0))
-			m := w.say(0)
+		{"a seq is left out for one member", func(w *testConversation) {
+			w.all(w.send(0))
+			m := w.send(0)
 			w.ack(m)
-			w.hear(0, m)
-			w.hear(1, m)
+			w.deliver(0, m)
+			w.deliver(1, m)
 			w.Passed(2, m.seq)
 			w.Delivered(2, m.seq+1, m.text)
 		}, Counts{Reordered: 1}},
-		{"a seq is left out for all", func(w *talk) {
-			w.all(w.say(0))
+		{"a seq is left out for all", func(w *testConversation) {
+			w.all(w.send(0))
 			w.seq++
-			w.all(w.say(0))
+			w.all(w.send(0))
 		}, Counts{Reordered: 3}},
-		{"a seq is given twice", func(w *talk) {
-			w.all(w.say(0))
+		{"a seq is given twice", func(w *testConversation) {
+			w.all(w.send(0))
 			w.seq--
-			w.all(w.say(0))
+			w.all(w.send(0))
 		}, Counts{Reordered: 3}},
-		{"an event comes twice", func(w *talk) {
+		{"an event comes twice", func(w *testConversation) {
 			w.Passed(1, 4)
 			w.Passed(1, 4)
 		}, Counts{Reordered: 1}},
-		{"it is acknowledged under a seq of none", func(w *talk) {
-			m := w.say(0)
-			w.hear(0, m)
-			w.hear(1, m)
-			w.hear(2, m)
+		{"it is acknowledged under a seq of none", func(w *testConversation) {
+			m := w.send(0)
+			w.deliver(0, m)
+			w.deliver(1, m)
+			w.deliver(2, m)
 			w.Acked(0, m.n, 0)
 		}, Counts{Reordered: 1}},
 	} {
-		w := newTalk(true)
+		w := newTestConversation(true)
 		c.does(w)
 		got := w.Finish()
 		got.Sent, got.Acked, got.Delivered = 0, 0, 0
@@ -281,41 +286,41 @@ func TestFaultsAreCounted(t *testing.T) {
 	}
 }
 
-func TestFreeIsCalledAfterTheAcknowledgementAndAllDeliveries(t *testing.T) {
-	w := newTalk(true)
-	m := w.say(0)
+func TestChecker_FreesAfterAckAndDeliveries(t *testing.T) {
+	w := newTestConversation(true)
+	m := w.send(0)
 	for _, step := range []func(){
-		func() { w.hear(0, m) }, // The delivery to the sender does not count.
+		func() { w.deliver(0, m) }, // The delivery to the sender does not count.
 		func() { w.ack(m) },
-		func() { w.hear(1, m) },
-		func() { w.hear(1, m) }, // A duplicate does not count either.
+		func() { w.deliver(1, m) },
+		func() { w.deliver(1, m) }, // A duplicate does not count either.
 	} {
 		step()
 		if w.freed[0] != 0 {
 			t.Fatal("Free was called before everybody had received the message")
 		}
 	}
-	w.hear(2, m)
+	w.deliver(2, m)
 	if w.freed != [2]int{1, 0} {
 		t.Errorf("slots freed = %v, want one of sender 0", w.freed)
 	}
 }
 
-func TestNothingIsOwedWhenAllHasCome(t *testing.T) {
+func TestChecker_NothingOutstandingWhenComplete(t *testing.T) {
 	for _, hearOwn := range []bool{true, false} {
-		w := newTalk(hearOwn)
-		m := w.say(0)
+		w := newTestConversation(hearOwn)
+		m := w.send(0)
 		w.ack(m)
-		w.hear(1, m)
-		if w.Owed() == 0 {
+		w.deliver(1, m)
+		if w.Outstanding() == 0 {
 			t.Error("Owed = 0, although member 2 has received nothing")
 		}
 		if hearOwn {
-			w.hear(0, m)
+			w.deliver(0, m)
 		}
-		w.hear(2, m)
-		if w.Owed() != 0 {
-			t.Errorf("Owed = %d after all deliveries (senders receive their own: %v)", w.Owed(), hearOwn)
+		w.deliver(2, m)
+		if w.Outstanding() != 0 {
+			t.Errorf("Owed = %d after all deliveries (senders receive their own: %v)", w.Outstanding(), hearOwn)
 		}
 		if got := w.Finish(); got.Lost != 0 {
 			t.Errorf("%d are lost (senders receive their own: %v)", got.Lost, hearOwn)
@@ -323,12 +328,12 @@ func TestNothingIsOwedWhenAllHasCome(t *testing.T) {
 	}
 }
 
-func TestASenderStopsAfterALostMessage(t *testing.T) {
-	w := newTalk(true)
-	stuck := w.say(0)
+func TestChecker_SenderStopsAfterLoss(t *testing.T) {
+	w := newTestConversation(true)
+	stuck := w.send(0)
 	sent := 1
 	for ; w.CanSend(0) && sent < 1000; sent++ {
-		w.all(w.say(0))
+		w.all(w.send(0))
 	}
 	if sent < 2*4 || sent == 1000 {
 		t.Errorf("%d messages were sent after a missing one", sent)
@@ -339,16 +344,16 @@ func TestASenderStopsAfterALostMessage(t *testing.T) {
 	}
 }
 
-func TestHistoryIsWhatWasSent(t *testing.T) {
-	w := newTalk(true)
-	var log []said
+func TestHistoryCheck_MatchesSentMessages(t *testing.T) {
+	w := newTestConversation(true)
+	var log []sentMessage
 	for i := range 6 {
-		m := w.say(i % 2)
+		m := w.send(i % 2)
 		w.all(m)
 		log = append(log, m)
 	}
-	w.say(0) // It is unknown whether the server has this one.
-	text := func(m said) said { m.text = append([]byte{}, m.text...); return m }
+	w.send(0) // It is unknown whether the server has this one.
+	text := func(m sentMessage) sentMessage { m.text = append([]byte{}, m.text...); return m }
 	changed := text(log[3])
 	changed.text[0] ^= 1
 	again := text(log[2])
@@ -356,20 +361,20 @@ func TestHistoryIsWhatWasSent(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		whole bool
-		log   []said
+		log   []sentMessage
 		ok    bool
 	}{
 		{"all of it", true, log, true},
 		{"its end", false, log[3:], true},
 		{"without its beginning", true, log[1:], false},
 		{"without its end", true, log[:5], false},
-		{"without one in the middle", false, append(append([]said{}, log[:2]...), log[3:]...), false},
-		{"one again", true, append(append([]said{}, log...), log[5]), false},
-		{"one again under a seq of its own", true, append(append([]said{}, log...), again), false},
-		{"two swapped", true, []said{log[0], log[1], log[3], log[2], log[4], log[5]}, false},
-		{"one changed", true, append(append([]said{}, log[:3]...), changed, log[4], log[5]), false},
+		{"without one in the middle", false, append(append([]sentMessage{}, log[:2]...), log[3:]...), false},
+		{"one again", true, append(append([]sentMessage{}, log...), log[5]), false},
+		{"one again under a seq of its own", true, append(append([]sentMessage{}, log...), again), false},
+		{"two swapped", true, []sentMessage{log[0], log[1], log[3], log[2], log[4], log[5]}, false},
+		{"one changed", true, append(append([]sentMessage{}, log[:3]...), changed, log[4], log[5]), false},
 	} {
-		r := w.Reading(c.whole)
+		r := w.NewHistoryCheck(c.whole)
 		var err error
 		for _, m := range c.log {
 			if err = r.Message(m.seq, m.text); err != nil {
@@ -386,7 +391,7 @@ func TestHistoryIsWhatWasSent(t *testing.T) {
 }
 
 func BenchmarkDelivered(b *testing.B) {
-	a := NewAccount(NewSeal(), Rules{Members: 2, Senders: 1, InFlight: 8})
+	a := NewChecker(NewSigner(), Config{Members: 2, Senders: 1, InFlight: 8})
 	text := make([]byte, 128)
 	b.ReportAllocs()
 	for i := uint64(1); b.Loop(); i++ {
@@ -396,7 +401,7 @@ func BenchmarkDelivered(b *testing.B) {
 	}
 }
 
-func TestWithoutSeqsOnlyTheOrderOfEachSenderCounts(t *testing.T) {
+func TestChecker_WithoutSeqsChecksSenderOrder(t *testing.T) {
 	for name, c := range map[string]struct {
 		heard []int // by the third member: 0 and 1 are from one sender, 2 is from the other
 		want  Counts
@@ -406,9 +411,9 @@ func TestWithoutSeqsOnlyTheOrderOfEachSenderCounts(t *testing.T) {
 		"twice":                        {[]int{0, 1, 2, 1}, Counts{Duplicated: 1}},
 		"never":                        {[]int{0, 1}, Counts{Lost: 1}},
 	} {
-		w := newTalk(true)
+		w := newTestConversation(true)
 		w.WithoutSeqs(false)
-		all := []said{w.say(0), w.say(0), w.say(1)}
+		all := []sentMessage{w.send(0), w.send(0), w.send(1)}
 		for _, m := range all {
 			w.Acked(m.from, m.n, 1)
 			w.Delivered(1-m.from, 1, m.text)
@@ -423,9 +428,9 @@ func TestWithoutSeqsOnlyTheOrderOfEachSenderCounts(t *testing.T) {
 	}
 }
 
-func TestASenderWhoMakesRoomGoesOnForSomebodyWhoIsAway(t *testing.T) {
-	a, texts := NewAccount(NewSeal(), Rules{Members: 2, Senders: 1, InFlight: 1}), [][]byte{}
-	for seq := uint64(1); seq <= 100 && a.MakeRoom(0); seq++ {
+func TestChecker_WindowGrowsForOfflineMember(t *testing.T) {
+	a, texts := NewChecker(NewSigner(), Config{Members: 2, Senders: 1, InFlight: 1}), [][]byte{}
+	for seq := uint64(1); seq <= 100 && a.GrowWindow(0); seq++ {
 		text := make([]byte, MinTextBytes)
 		a.Acked(0, a.Send(0, text, int64(seq)), seq)
 		texts = append(texts, text)

@@ -12,13 +12,13 @@ import (
 	"hash/maphash"
 )
 
-// A Seal writes and checks the texts of a run's messages:
+// A Signer writes and checks the texts of a run's messages:
 //
 //	conversation (8 hex digits) sender (4) counter (12) filler hash (16)
 //
 // The hash covers everything before it. So a text that was truncated, mixed up or moved
 // to another conversation is detected.
-type Seal struct{ key maphash.Seed }
+type Signer struct{ key maphash.Seed }
 
 const (
 	conversationDigits = 8
@@ -35,11 +35,11 @@ const (
 	MaxSenders = 1 << (4 * senderDigits)
 )
 
-// NewSeal returns a Seal with a new key.
-func NewSeal() *Seal { return &Seal{maphash.MakeSeed()} }
+// NewSigner returns a Seal with a new key.
+func NewSigner() *Signer { return &Signer{maphash.MakeSeed()} }
 
 // Write writes the sender's nth message into text. It leaves the filler unchanged.
-func (s *Seal) Write(text []byte, conversation, sender int, n uint64) {
+func (s *Signer) Write(text []byte, conversation, sender int, n uint64) {
 	putHex(text[:conversationDigits], uint64(conversation))
 	putHex(text[conversationDigits:][:senderDigits], uint64(sender))
 	putHex(text[conversationDigits+senderDigits:][:counterDigits], n)
@@ -47,9 +47,9 @@ func (s *Seal) Write(text []byte, conversation, sender int, n uint64) {
 	putHex(text[body:], maphash.Bytes(s.key, text[:body]))
 }
 
-// Open returns the values that Write was given. ok is false if Write did not make the
+// Verify returns the values that Write was given. ok is false if Write did not make the
 // text.
-func (s *Seal) Open(text []byte) (conversation, sender int, n uint64, ok bool) {
+func (s *Signer) Verify(text []byte) (conversation, sender int, n uint64, ok bool) {
 	body := len(text) - hashDigits
 	if body < headBytes {
 		return 0, 0, 0, false

@@ -1,5 +1,5 @@
 // Package page shows a result, or two of them side by side, as one HTML file. The file has no script and loads nothing, so people can mail it.
-package page
+package htmlreport
 
 import (
 	"cmp"
@@ -26,7 +26,7 @@ type view struct {
 	About    []string // lines below the title
 	Warnings []string
 	Tiles    []tile
-	Pictures []picture
+	Charts   []chart
 	Run      *result.Result // one of these two is nil
 	Diff     *result.Diff
 }
@@ -43,14 +43,14 @@ const mostTiles = 8
 
 // Write writes the page of a run.
 func Write(out io.Writer, r *result.Result) error {
-	v := view{Title: "kith load " + r.Load, About: []string{about(r), made(r)}, Warnings: r.Warnings, Run: r}
+	v := view{Title: "kith load " + r.Load, About: []string{about(r), provenance(r)}, Warnings: r.Warnings, Run: r}
 	if r.Failed == "" {
 		for _, f := range headlines(r.Figures) {
 			t := newTile(f)
-			t.Below = beside(f, r.Figures)
+			t.Below = tileSubtitle(f, r.Figures)
 			v.Tiles = append(v.Tiles, t)
 		}
-		v.Pictures = pictures(plotsOfRun(r), fmt.Sprintf("%s: %s", v.Title, about(r)))
+		v.Charts = renderCharts(plotsOfRun(r), fmt.Sprintf("%s: %s", v.Title, about(r)))
 	}
 	return templates().Execute(out, v)
 }
@@ -58,7 +58,7 @@ func Write(out io.Writer, r *result.Result) error {
 // WriteDiff writes the page of a comparison.
 func WriteDiff(out io.Writer, d *result.Diff) error {
 	v := view{Title: "Two runs compared", Warnings: d.Warnings, Diff: d, About: []string{
-		fmt.Sprintf("A is %s: %s · %s", d.NameA, d.A.Load, made(d.A)), fmt.Sprintf("B is %s: %s · %s", d.NameB, d.B.Load, made(d.B)),
+		fmt.Sprintf("A is %s: %s · %s", d.NameA, d.A.Load, provenance(d.A)), fmt.Sprintf("B is %s: %s · %s", d.NameB, d.B.Load, provenance(d.B)),
 	}}
 	for _, f := range headlines(d.B.Figures) {
 		for _, c := range d.Changes {
@@ -69,7 +69,7 @@ func WriteDiff(out io.Writer, d *result.Diff) error {
 			}
 		}
 	}
-	v.Pictures = pictures(plotsOfDiff(d), fmt.Sprintf("A is %s, B is %s", d.NameA, d.NameB))
+	v.Charts = renderCharts(plotsOfDiff(d), fmt.Sprintf("A is %s, B is %s", d.NameA, d.NameB))
 	return templates().Execute(out, v)
 }
 
@@ -90,8 +90,8 @@ func headlines(all result.Figures) result.Figures {
 	return top[:min(len(top), mostTiles)]
 }
 
-// beside returns the line below a figure in its tile: its goal, or the first other figure of its row.
-func beside(f result.Figure, all result.Figures) string {
+// tileSubtitle returns the line below a figure in its tile: its goal, or the first other figure of its row.
+func tileSubtitle(f result.Figure, all result.Figures) string {
 	if f.Goal != 0 {
 		return "goal: " + f.Unit.Format(f.Goal)
 	}
@@ -116,8 +116,8 @@ func about(r *result.Result) string {
 	return strings.Join(parts, " · ")
 }
 
-// made says when and with what a run was made.
-func made(r *result.Result) string {
+// provenance says when and with what a run was made.
+func provenance(r *result.Result) string {
 	var parts []string
 	if !r.Began.IsZero() {
 		parts = append(parts, r.Began.UTC().Format("2 January 2006, 15:04 UTC"))

@@ -1,4 +1,4 @@
-package page
+package htmlreport
 
 import (
 	"encoding/base64"
@@ -26,11 +26,11 @@ func run(t *testing.T, text string) *result.Result {
 		Series:    []result.Series{{Name: text, Plot: text, Label: text, Unit: result.Unit(text), Points: [][2]float64{{1, 5}, {3, 6}, {4, 7}}}},
 		Latencies: result.Latencies{{Row: text, Histogram: result.Histogram{Histogram: h}}},
 	}}
-	r.Figures.Row(text, result.Gain(text, text, 4321, result.Unit(text)).OnTop(text))
+	r.Figures.Row(text, result.Gain(text, text, 4321, result.Unit(text)).AsHeadline(text))
 	return r
 }
 
-func TestAPageLoadsAndRunsNothingWhateverItsResultSays(t *testing.T) {
+func TestWrite_IsSelfContainedAndEscaped(t *testing.T) {
 	r := run(t, `"><script src=//evil></script>`)
 	var one, two strings.Builder
 	if err := errors.Join(Write(&one, r), WriteDiff(&two, result.Compare(r.Load, r, r.Load, r))); err != nil {
@@ -43,7 +43,7 @@ func TestAPageLoadsAndRunsNothingWhateverItsResultSays(t *testing.T) {
 	}
 }
 
-func TestEachPlotCanBeSavedWithWhatItIsAbout(t *testing.T) {
+func TestWrite_PlotsCanBeSavedWithContext(t *testing.T) {
 	var page strings.Builder
 	if err := Write(&page, run(t, "mine")); err != nil {
 		t.Fatal(err)

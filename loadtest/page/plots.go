@@ -1,4 +1,4 @@
-package page
+package htmlreport
 
 import (
 	"cmp"
@@ -13,8 +13,8 @@ import (
 	"kith/loadtest/result"
 )
 
-// A picture is a plot in a page.
-type picture struct {
+// A chart is a plot in a page.
+type chart struct {
 	Title string
 	Full  bool                  // it takes a whole line
 	Sizes map[int]template.HTML // by width; the style sheet shows the one that fits, so letters keep their size without a script
@@ -25,10 +25,10 @@ type picture struct {
 // savedWidth is that of a saved plot, which fills a slide.
 const savedWidth = 880
 
-// pictures draws plots. A saved one has a caption, since it leaves the page that explains it.
-func pictures(plots []plot.Plot, caption string) (all []picture) {
+// renderCharts draws plots. A saved one has a caption, since it leaves the page that explains it.
+func renderCharts(plots []plot.Plot, caption string) (all []chart) {
 	for i, p := range plots {
-		one, saved := picture{Full: i == 0 || i == len(plots)-1 && i%2 == 1, Sizes: map[int]template.HTML{}}, p
+		one, saved := chart{Full: i == 0 || i == len(plots)-1 && i%2 == 1, Sizes: map[int]template.HTML{}}, p
 		switch p := p.(type) {
 		case plot.Lines:
 			p.Note = caption
@@ -61,7 +61,7 @@ func plotsOfRun(r *result.Result) (all []plot.Plot) {
 	} else if p := costs(r.Figures); p.Groups != nil {
 		all = append(all, p)
 	}
-	begin, end := shown(r)
+	begin, end := plottedRange(r)
 	for _, group := range byPlot(r.Series) {
 		p := overTime(group[0], begin, end)
 		for _, s := range group {
@@ -141,8 +141,8 @@ func bands(phases []result.Phase, seconds float64) (all []plot.Band) {
 
 func isMeasuring(p result.Phase) bool { return p.Name == result.Measuring }
 
-// shown returns the seconds that are plotted: from the phase before the measurement to its end. Signing up a crowd can take far longer.
-func shown(r *result.Result) (begin, end float64) {
+// plottedRange returns the seconds that are plotted: from the phase before the measurement to its end. Signing up a crowd can take far longer.
+func plottedRange(r *result.Result) (begin, end float64) {
 	first := slices.IndexFunc(r.Phases, isMeasuring)
 	if first < 0 {
 		for _, s := range r.Series {

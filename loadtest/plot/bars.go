@@ -56,7 +56,7 @@ func (b Bars) SVG(width int) []byte {
 	if b.Footer != "" {
 		bottom = c.paragraph(bottom+10, b.Footer)
 	}
-	return c.picture(b.Title, bottom+margin)
+	return c.svg(b.Title, bottom+margin)
 }
 
 // draw draws the group below y, and returns where it ends.
@@ -84,7 +84,7 @@ func (g Group) head(c *canvas, x, y, width float64) float64 {
 	y += groupHead - 8
 	c.text(x, y, ink, bold+` font-size="13"`, g.Title)
 	if hint := string(g.Better) + " is better"; g.Better != "" {
-		if 1.1*wide(g.Title)+wide(hint) > width {
+		if 1.1*textWidth(g.Title)+textWidth(hint) > width {
 			y += lineHeight
 			c.text(x, y, faint, "", hint)
 		} else {
@@ -107,7 +107,7 @@ func (b Bar) label(c *canvas, x, y, width float64, unit result.Unit) {
 	if b.Strong {
 		weight = bold
 	}
-	if 1.1*wide(b.Label+unit.Format(b.Value))+0.9*wide(b.Note) > width {
+	if 1.1*textWidth(b.Label+unit.Format(b.Value))+0.9*textWidth(b.Note) > width {
 		b.Note = ""
 	}
 	c.printf(`<text x="%.1f" y="%.1f"><tspan %s%s font-size="13">%s</tspan><tspan dx="6" %s>%s</tspan></text>`+"\n",
@@ -120,7 +120,7 @@ func (b Bar) label(c *canvas, x, y, width float64, unit result.Unit) {
 	if factor, _ := unit.Scale(b.Value); b.spreads() {
 		spread = result.Number(b.Low/factor) + "–" + result.Number(b.High/factor)
 	}
-	if 1.1*wide(b.Label+value)+wide(b.Note+spread) > width {
+	if 1.1*textWidth(b.Label+value)+textWidth(b.Note+spread) > width {
 		spread = ""
 	}
 	const gap = "\u00a0\u00a0" // A dx would move the value past the end, where there is no spread.

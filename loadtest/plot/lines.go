@@ -51,7 +51,7 @@ func (l Lines) SVG(width int) []byte {
 	f.top = l.legend(c, c.heading(l.Title, l.Note)) + 28
 	f.bottom = f.top + min(max(c.width*0.32, 130), 280)
 	for _, t := range f.y.Ticks {
-		f.left = max(f.left, margin+wide(t.Label)+8)
+		f.left = max(f.left, margin+textWidth(t.Label)+8)
 	}
 	for _, b := range l.Bands {
 		b.draw(c, f)
@@ -65,7 +65,7 @@ func (l Lines) SVG(width int) []byte {
 			c.printf(`<path d="%s" stroke-width="2" stroke-dasharray="4 7" %s/>`+"\n", f.path(line), inks[i%len(inks)].stroke())
 		}
 	}
-	return c.picture(l.Title, f.bottom+lineHeight+margin)
+	return c.svg(l.Title, f.bottom+lineHeight+margin)
 }
 
 // drawable returns the lines without points that are not finite, and with at most two points for each pixel or so: the lowest and the
@@ -95,12 +95,12 @@ func (l Lines) legend(c *canvas, y float64) float64 {
 	x := c.width
 	y += 4
 	for i, line := range l.Lines {
-		if x+mark+wide(line.Label) > c.width-margin {
+		if x+mark+textWidth(line.Label) > c.width-margin {
 			x, y = margin, y+lineHeight
 		}
 		c.printf(`<rect x="%.1f" y="%.1f" width="13" height="4" rx="2" %s/>`, x, y-6, inks[i%len(inks)].fill())
 		c.text(x+mark, y, ink, "", line.Label)
-		x += mark + wide(line.Label) + gap
+		x += mark + textWidth(line.Label) + gap
 	}
 	return y
 }
@@ -113,7 +113,7 @@ func (b Band) draw(c *canvas, f frame) {
 	if b.Shaded {
 		c.printf(`<rect x="%.1f" y="%.1f" width="%.1f" height="%.1f" %s/>`+"\n", from, f.top, to-from-1, f.bottom-f.top, well.fill())
 	}
-	if wide(b.Label)*10/textSize < to-from {
+	if textWidth(b.Label)*10/textSize < to-from {
 		c.text((from+to)/2, f.top-7, faint, centred+` font-size="10"`, b.Label)
 	}
 }
@@ -132,9 +132,9 @@ func (f frame) grid(c *canvas) {
 	for _, t := range slices.Backward(f.x.Ticks) {
 		x := f.atX(t.At)
 		c.printf(`<path d="M%.1f %.1fv4" %s/>`, x, f.bottom+1, muted.stroke())
-		if x+wide(t.Label)/2+5 < taken {
+		if x+textWidth(t.Label)/2+5 < taken {
 			c.text(x, f.bottom+lineHeight+1, faint, centred, t.Label)
-			taken = x - wide(t.Label)/2
+			taken = x - textWidth(t.Label)/2
 		}
 	}
 }
@@ -184,7 +184,7 @@ func (l Line) name(c *canvas, f frame, k colour) {
 			continue
 		}
 		x, y, text := f.atX(t.At), f.atY(l.Points[i][1]), f.y.unit.Format(l.Points[i][1])
-		if x-wide(text) < free {
+		if x-textWidth(text) < free {
 			continue
 		}
 		free = x + 4

@@ -101,13 +101,13 @@ func (c *canvas) paragraph(y float64, text string) float64 {
 	return y
 }
 
-// wide guesses the width of a text. Only the reader knows the font, so this is for a wide one.
-func wide(text string) float64 { return 0.56 * textSize * float64(utf8.RuneCountInString(text)) }
+// textWidth guesses the width of a text. Only the reader knows the font, so this is for a wide one.
+func textWidth(text string) float64 { return 0.56 * textSize * float64(utf8.RuneCountInString(text)) }
 
 // wrap breaks a text into lines.
 func wrap(text string, width float64) (lines []string) {
 	for word := range strings.FieldsSeq(text) {
-		if last := len(lines) - 1; last >= 0 && wide(lines[last]+" "+word) <= width {
+		if last := len(lines) - 1; last >= 0 && textWidth(lines[last]+" "+word) <= width {
 			lines[last] += " " + word
 		} else {
 			lines = append(lines, word)
@@ -116,8 +116,8 @@ func wrap(text string, width float64) (lines []string) {
 	return lines
 }
 
-// picture returns the whole SVG.
-func (c *canvas) picture(title string, height float64) []byte {
+// svg returns the whole SVG.
+func (c *canvas) svg(title string, height float64) []byte {
 	var out canvas
 	out.printf(`<svg xmlns="http://www.w3.org/2000/svg" class="plot" width="%.0f" height="%.0f" viewBox="0 0 %.0[1]f %.0[2]f" role="img" aria-label="%s" `,
 		c.width, height, escape(title))

@@ -11,7 +11,7 @@ import (
 	"kith/loadtest/result"
 )
 
-func TestEveryPlotIsWellFormedWhateverItsValues(t *testing.T) {
+func TestSVG_IsWellFormedForAnyValues(t *testing.T) {
 	const hostile = "<script>&\"\x00"
 	for _, v := range []float64{0, -1, 1e-300, 1, 1e300, math.NaN(), math.Inf(1)} {
 		lines := []Line{{Label: hostile, Points: [][2]float64{{0, 0.5}, {1, v}}, Named: true}, {Points: [][2]float64{{1, v}}}, {}}
@@ -29,7 +29,7 @@ func TestEveryPlotIsWellFormedWhateverItsValues(t *testing.T) {
 	}
 }
 
-func TestBarsAndTheirSpreadShareAScaleFromZero(t *testing.T) {
+func TestBars_ShareScaleFromZero(t *testing.T) {
 	bars := []Bar{{Label: "a", Value: 10, Strong: true}, {Label: "b", Value: 20, Low: 15, High: 40}}
 	svg := string(Bars{Groups: []Group{{Unit: result.Microseconds, Bars: bars}}}.SVG(400 + 2*margin))
 	for _, want := range []string{`width="100.0"`, `width="200.0"`, `M170.0 `, `H420.0`, "15–40", "20 µs"} {
@@ -39,7 +39,7 @@ func TestBarsAndTheirSpreadShareAScaleFromZero(t *testing.T) {
 	}
 }
 
-func TestALongLineKeepsItsOneStall(t *testing.T) {
+func TestLines_DownsamplingKeepsSpike(t *testing.T) {
 	var l Line
 	for second := range 86_400 {
 		l.Points = append(l.Points, [2]float64{float64(second), 5})
@@ -50,7 +50,7 @@ func TestALongLineKeepsItsOneStall(t *testing.T) {
 	}
 }
 
-func TestAnAxisHasRoundLabelsUpToItsHighestValue(t *testing.T) {
+func TestAxis_HasRoundLabels(t *testing.T) {
 	of := func(unit result.Unit, low, high float64) Axis {
 		return valueAxis([]Line{{Points: [][2]float64{{0, low}, {1, high}}}}, unit, true)
 	}

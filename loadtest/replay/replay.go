@@ -61,9 +61,9 @@ func Run(ctx context.Context, cfg Config) error {
 	errs := make([]error, len(cfg.Logs))
 	for i, log := range cfg.Logs {
 		streets.Go(func() {
-			s := &street{Config: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, uint64(i))), connected: map[string]*person{}, members: map[string]bool{}}
-			defer s.hangUp()
-			if err := s.live(ctx, log); err != nil && ctx.Err() == nil {
+			s := &dayReplay{Config: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, uint64(i))), connected: map[string]*person{}, members: map[string]bool{}}
+			defer s.disconnectAll()
+			if err := s.run(ctx, log); err != nil && ctx.Err() == nil {
 				errs[i] = fmt.Errorf("%s: %w", filepath.Base(log), err)
 			}
 		})
@@ -72,8 +72,8 @@ func Run(ctx context.Context, cfg Config) error {
 	return errors.Join(errs...)
 }
 
-// A street is the replay of one day in one group.
-type street struct {
+// A dayReplay is the replay of one day in one group.
+type dayReplay struct {
 	Config
 	rng   *rand.Rand
 	group uint64
@@ -95,33 +95,33 @@ type person struct {
 	last uint64 // seq of their last message
 }
 
-// live creates the group and replays the log.
-func (s *street) live(ctx context.Context, log string) error {
+// run creates the group and replays the log.
+func (r *dayReplay) run(ctx context.Context, log string) error {
 	name := "#ubuntu " + strings.TrimSuffix(filepath.Base(log), filepath.Ext(log))
-	if err := s.found(ctx, name); err != nil {
+	if err := r.createGroup(ctx, name); err != nil {
 		return err
 	}
 	file, err := os.Open(log)
 	if err != nil {
 		return err
 	}
-	s.began, s.minute = time.Now(), -1
-	s.Say(fmt.Sprintf("%s is conversation %d", name, s.group))
+	r.began, r.minute = time.Now(), -1
+	r.Say(fmt.Sprintf("%s is conversation %d", name, r.group))
 	_, err = irc.Read(file, func(l irc.Line) error {
-		if err := s.wait(ctx, l); err != nil {
+		if err := r.wait(ctx, l); err != nil {
 			return err
 		}
-		return s.happen(ctx, l)
+		return r.replayLine(ctx, l)
 	})
 	if err == nil {
-		s.Say(name + ": the log has ended")
+		r.Say(name + ": the log has ended")
 	}
 	return errors.Join(err, file.Close())
 }
 
-// found creates the group and makes the visitors join it.
-func (s *street) found(ctx context.Context, name string) error {
-	founder, err := s.dial(ctx, mayor)
+// createGroup creates the group and makes the visitors join it.
+func (r *dayReplay) createGroup(ctx context.Context, name string) error {
+	founder, err := r.dial(ctx, mayor)
 	if err != nil {
 		return err
 	}
@@ -131,13 +131,13 @@ func (s *street) found(ctx context.Context, name string) error {
 	if err := call(ctx, founder, "Groups.Create", req, made); err != nil {
 		return err
 	}
-	s.group = made.ConversationId
-	for _, user := range s.Visitors {
-		visitor, err := s.dial(ctx, user)
+	r.group = made.ConversationId
+	for _, user := range r.Visitors {
+		visitor, err := r.dial(ctx, user)
 		if err != nil {
 			return err
 		}
-		err = call(ctx, visitor, "Groups.Join", &pb.JoinRequest{ConversationId: s.group}, &pb.JoinResponse{})
+		err = call(ctx, visitor, "Groups.Join", &pb.JoinRequest{ConversationId: r.group}, &pb.JoinResponse{})
 		visitor.Close()
 		if err != nil {
 			return err
@@ -148,20 +148,20 @@ func (s *street) found(ctx context.Context, name string) error {
 
 // wait waits until it is time for a line. The log has only minutes, so the lines of one
 // minute are spread over it.
-func (s *street) wait(ctx context.Context, l irc.Line) error {
+func (r *dayReplay) wait(ctx context.Context, l irc.Line) error {
 	if l.Minute < 0 {
 		return ctx.Err()
 	}
-	if s.minute < 0 {
-		s.minute = l.Minute
+	if r.minute < 0 {
+		r.minute = l.Minute
 	}
 	const day = 24 * 60
-	if passed := (l.Minute - s.minute + day) % day; passed != s.passed {
-		s.passed, s.lines = passed, 0
+	if passed := (l.Minute - r.minute + day) % day; passed != r.passed {
+		r.passed, r.lines = passed, 0
 	}
-	then := time.Duration(s.passed)*time.Minute + min(time.Duration(s.lines)*lineEvery, time.Minute)
-	s.lines++
-	at := s.began.Add(time.Duration(float64(then) / s.Pace))
+	then := time.Duration(r.passed)*time.Minute + min(time.Duration(r.lines)*lineEvery, time.Minute)
+	r.lines++
+	at := r.began.Add(time.Duration(float64(then) / r.Pace))
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
@@ -174,27 +174,27 @@ func (s *street) wait(ctx context.Context, l irc.Line) error {
 // lines.
 const lineEvery = 6 * time.Second
 
-// happen replays one line. An error of one person does not stop the replay.
-func (s *street) happen(ctx context.Context, l irc.Line) error {
+// replayLine replays one line. An error of one person does not stop the replay.
+func (r *dayReplay) replayLine(ctx context.Context, l irc.Line) error {
 	var err error
-	switch l.What {
+	switch l.Kind {
 	case irc.Joined:
-		_, err = s.enter(ctx, l.Nick)
+		_, err = r.enter(ctx, l.Nick)
 	case irc.Left:
-		err = s.leave(ctx, l.Nick)
+		err = r.leave(ctx, l.Nick)
 	default:
-		err = s.say(ctx, l)
+		err = r.send(ctx, l)
 	}
 	var refused *client.Error
 	switch {
 	case err == nil || ctx.Err() != nil:
 		return ctx.Err()
 	case errors.As(err, &refused):
-		s.Say(fmt.Sprintf("%s: %s", l.Nick, refused.Msg))
+		r.Say(fmt.Sprintf("%s: %s", l.Nick, refused.Msg))
 		return nil
 	}
-	s.Say(fmt.Sprintf("%s: %v", l.Nick, err))
-	s.drop(l.Nick) // They connect again for their next line.
+	r.Say(fmt.Sprintf("%s: %v", l.Nick, err))
+	r.drop(l.Nick) // They connect again for their next line.
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
@@ -203,24 +203,24 @@ func (s *street) happen(ctx context.Context, l irc.Line) error {
 	}
 }
 
-// say sends a line as a message, sometimes after a typing signal. Then somebody else
+// send sends a line as a message, sometimes after a typing signal. Then somebody else
 // reads it.
-func (s *street) say(ctx context.Context, l irc.Line) error {
-	speaker, err := s.enter(ctx, l.Nick)
+func (r *dayReplay) send(ctx context.Context, l irc.Line) error {
+	speaker, err := r.enter(ctx, l.Nick)
 	if err != nil {
 		return err
 	}
-	if s.rng.IntN(2) == 0 {
-		typing := &pb.TypeRequest{ConversationId: s.group}
+	if r.rng.IntN(2) == 0 {
+		typing := &pb.TypeRequest{ConversationId: r.group}
 		if err := call(ctx, speaker.Client, "Typing.Type", typing, &pb.TypeResponse{}); err != nil {
 			return err
 		}
 	}
-	text := &pb.Text{Text: l.Words()}
-	req := &pb.SendRequest{ConversationId: s.group, Content: &pb.Content{Type: &pb.Content_Text{Text: text}}}
-	if nick, ok := addressed(l.Text); ok && s.members[nick] {
+	text := &pb.Text{Text: l.MessageText()}
+	req := &pb.SendRequest{ConversationId: r.group, Content: &pb.Content{Type: &pb.Content_Text{Text: text}}}
+	if nick, ok := addressed(l.Text); ok && r.members[nick] {
 		text.Entities = []*pb.TextEntity{{Type: "mention", Length: uint32(len(nick)), Value: irc.UserID(nick)}}
-		if other := s.connected[nick]; other != nil && other.last != 0 {
+		if other := r.connected[nick]; other != nil && other.last != 0 {
 			req.Reply = &pb.Reply{Seq: other.last}
 		}
 	}
@@ -228,8 +228,8 @@ func (s *street) say(ctx context.Context, l irc.Line) error {
 	if err := call(ctx, speaker.Client, "Messages.Send", req, sent); err != nil {
 		return err
 	}
-	speaker.last, s.last = sent.Seq, sent.Seq
-	return s.takeIn(ctx, l.Nick)
+	speaker.last, r.last = sent.Seq, sent.Seq
+	return r.takeIn(ctx, l.Nick)
 }
 
 // addressed returns the nick that a line is addressed to: "nick: text".
@@ -246,19 +246,19 @@ func addressed(text string) (nick string, ok bool) {
 var reactions = [...]string{"👍", "😂", "❤️", "🎉", "😮", "🙏"}
 
 // takeIn makes another person read the last message and sometimes react to it.
-func (s *street) takeIn(ctx context.Context, author string) error {
-	nick := s.order[s.rng.IntN(len(s.order))]
-	reader := s.connected[nick]
+func (r *dayReplay) takeIn(ctx context.Context, author string) error {
+	nick := r.order[r.rng.IntN(len(r.order))]
+	reader := r.connected[nick]
 	if nick == author || reader == nil {
 		return nil
 	}
-	read := &pb.MarkReadRequest{ConversationId: s.group, Seq: s.last}
+	read := &pb.MarkReadRequest{ConversationId: r.group, Seq: r.last}
 	if err := call(ctx, reader.Client, "Receipts.MarkRead", read, &pb.MarkReadResponse{}); err != nil {
 		return err
 	}
-	if s.rng.IntN(8) != 0 {
+	if r.rng.IntN(8) != 0 {
 		return nil
 	}
-	react := &pb.ReactRequest{ConversationId: s.group, Seq: s.last, Emoji: []string{reactions[s.rng.IntN(len(reactions))]}}
+	react := &pb.ReactRequest{ConversationId: r.group, Seq: r.last, Emoji: []string{reactions[r.rng.IntN(len(reactions))]}}
 	return call(ctx, reader.Client, "Reactions.React", react, &pb.ReactResponse{})
 }

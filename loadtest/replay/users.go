@@ -13,84 +13,84 @@ import (
 )
 
 // enter connects a person if necessary. On their first visit they join the group.
-func (s *street) enter(ctx context.Context, nick string) (*person, error) {
-	if p := s.connected[nick]; p != nil {
-		s.spoke(nick)
+func (r *dayReplay) enter(ctx context.Context, nick string) (*person, error) {
+	if p := r.connected[nick]; p != nil {
+		r.markActive(nick)
 		return p, nil
 	}
-	if len(s.order) >= maxConnected {
-		s.drop(s.order[0])
+	if len(r.order) >= maxConnected {
+		r.drop(r.order[0])
 	}
 	user := irc.UserID(nick)
-	c, err := s.dial(ctx, user)
+	c, err := r.dial(ctx, user)
 	if err != nil {
 		return nil, err
 	}
 	p := &person{Client: c, user: user}
-	s.connected[nick] = p
-	s.order = append(s.order, nick)
-	if s.members[nick] {
+	r.connected[nick] = p
+	r.order = append(r.order, nick)
+	if r.members[nick] {
 		return p, nil
 	}
 	name := &pb.ChangeProfileRequest{FirstName: &nick}
 	if err := call(ctx, c, "Profiles.Change", name, &pb.ChangeProfileResponse{}); err != nil {
 		return nil, err
 	}
-	if err := call(ctx, c, "Groups.Join", &pb.JoinRequest{ConversationId: s.group}, &pb.JoinResponse{}); err != nil {
+	if err := call(ctx, c, "Groups.Join", &pb.JoinRequest{ConversationId: r.group}, &pb.JoinResponse{}); err != nil {
 		return nil, err
 	}
-	s.members[nick] = true
+	r.members[nick] = true
 	return p, nil
 }
 
 // leave removes a person from the group.
-func (s *street) leave(ctx context.Context, nick string) error {
-	if !s.members[nick] {
+func (r *dayReplay) leave(ctx context.Context, nick string) error {
+	if !r.members[nick] {
 		return nil // They left before they said anything.
 	}
-	p, err := s.enter(ctx, nick)
+	p, err := r.enter(ctx, nick)
 	if err != nil {
 		return err
 	}
-	delete(s.members, nick)
-	defer s.drop(nick)
-	return call(ctx, p.Client, "Groups.Leave", &pb.LeaveRequest{ConversationId: s.group}, &pb.LeaveResponse{})
+	delete(r.members, nick)
+	defer r.drop(nick)
+	return call(ctx, p.Client, "Groups.Leave", &pb.LeaveRequest{ConversationId: r.group}, &pb.LeaveResponse{})
 }
 
-// spoke moves a person to the end of the order, so that they are disconnected last.
-func (s *street) spoke(nick string) {
-	i := slices.Index(s.order, nick)
-	s.order = append(slices.Delete(s.order, i, i+1), nick)
+// markActive moves a person to the end of the order, so that they are disconnected last.
+func (r *dayReplay) markActive(nick string) {
+	i := slices.Index(r.order, nick)
+	r.order = append(slices.Delete(r.order, i, i+1), nick)
 }
 
 // drop disconnects a person.
-func (s *street) drop(nick string) {
-	p := s.connected[nick]
+func (r *dayReplay) drop(nick string) {
+	p := r.connected[nick]
 	if p == nil {
 		return
 	}
 	p.Close()
-	delete(s.connected, nick)
-	i := slices.Index(s.order, nick)
-	s.order = slices.Delete(s.order, i, i+1)
+	delete(r.connected, nick)
+	i := slices.Index(r.order, nick)
+	r.order = slices.Delete(r.order, i, i+1)
 }
 
-// hangUp disconnects everybody.
-func (s *street) hangUp() {
-	for _, p := range s.connected {
+// disconnectAll disconnects everybody.
+func (r *dayReplay) disconnectAll() {
+	for _, p := range r.connected {
 		p.Close()
 	}
 }
 
 // dial connects a user.
-func (s *street) dial(ctx context.Context, user string) (*client.Client, error) {
-	token, err := s.Token(user)
+func (r *dayReplay) dial(ctx context.Context, user string) (*client.Client, error) {
+	token, err := r.Token(user)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	return client.Dial(ctx, client.Config{URL: s.URL, Token: token, App: "kith dev"})
+	return client.Dial(ctx, client.Config{URL: r.URL, Token: token, App: "kith dev"})
 }
 
 func call(ctx context.Context, as *client.Client, method string, req, resp proto.Message) error {

@@ -76,8 +76,8 @@ func (f Figure) WithGoal(goal float64) Figure {
 	return f
 }
 
-// OnTop returns the figure with a title, under which a page shows it before all others.
-func (f Figure) OnTop(title string) Figure {
+// AsHeadline returns the figure with a title, under which a page shows it before all others.
+func (f Figure) AsHeadline(title string) Figure {
 	f.Headline = title
 	return f
 }

@@ -139,23 +139,23 @@ func (r *Result) WriteCSV(out io.Writer) error {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 	lines := [][]string{{"kind", "name", "second", "value", "unit", "better"}}
 	add := func(kind, name, second, value string, unit Unit, better Direction) {
-		lines = append(lines, []string{kind, inert(name), second, value, inert(string(unit)), inert(string(better))})
+		lines = append(lines, []string{kind, escapeFormula(name), second, value, escapeFormula(string(unit)), escapeFormula(string(better))})
 	}
 	if r.Failed != "" {
-		add("failed", "", "", inert(r.Failed), "", "")
+		add("failed", "", "", escapeFormula(r.Failed), "", "")
 	}
 	for _, f := range r.Figures {
 		add("figure", f.Name, "", number(f.Value), f.Unit, f.Better)
 	}
 	for _, sentence := range r.Warnings {
-		add("warning", "", "", inert(sentence), "", "")
+		add("warning", "", "", escapeFormula(sentence), "", "")
 	}
-	add("parameter", "load", "", inert(r.Load), "", "")
+	add("parameter", "load", "", escapeFormula(r.Load), "", "")
 	for _, s := range r.Settings {
-		add("parameter", s.Name, "", inert(s.Value), "", "")
+		add("parameter", s.Name, "", escapeFormula(s.Value), "", "")
 	}
 	for _, s := range r.Environment {
-		add("environment", s.Name, "", inert(s.Value), "", "")
+		add("environment", s.Name, "", escapeFormula(s.Value), "", "")
 	}
 	for _, p := range r.Phases {
 		add("phase", p.Name, number(p.From), number(rounded(p.To-p.From)), Seconds, "")
@@ -168,8 +168,8 @@ func (r *Result) WriteCSV(out io.Writer) error {
 	return csv.NewWriter(out).WriteAll(lines)
 }
 
-// inert returns a text that no spreadsheet takes for a formula.
-func inert(text string) string {
+// escapeFormula returns a text that no spreadsheet takes for a formula.
+func escapeFormula(text string) string {
 	if begin := strings.TrimLeftFunc(text, unicode.IsSpace); begin != "" && strings.ContainsAny(begin[:1], "=+-@") {
 		return "'" + text
 	}

@@ -29,7 +29,7 @@ func (all *Figures) Latency(l Latency) {
 	for _, p := range percentiles {
 		f := Cost(l.Prefix+p.name, p.name, l.Histogram.Millis(p.of), Milliseconds)
 		if f.Name == "p99" {
-			f = f.OnTop(l.Row + ", p99")
+			f = f.AsHeadline(l.Row + ", p99")
 		}
 		all.Row(l.Row, f)
 	}

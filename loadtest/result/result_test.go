@@ -48,7 +48,7 @@ func read(t *testing.T, text string) (*Result, error) {
 	return Read(file)
 }
 
-func TestHistogramsOfSavedRunsAddUp(t *testing.T) {
+func TestHistogram_SavedRunsAddUp(t *testing.T) {
 	var sum Histogram
 	for _, h := range []Histogram{times(t, 1, 900), times(t, 901, 1000), {}} {
 		r := run(Count("sent", "", 1))
@@ -68,7 +68,7 @@ func TestHistogramsOfSavedRunsAddUp(t *testing.T) {
 	}
 }
 
-func TestAFileThatIsNoSoundResultIsRefusedWithItsReason(t *testing.T) {
+func TestRead_ExplainsInvalidFile(t *testing.T) {
 	good := saved(t, run(Count("sent", "", 1)))
 	with := func(more string) string { return strings.Replace(good, `"load"`, more+`, "load"`, 1) }
 	for text, want := range map[string]string{
@@ -92,7 +92,7 @@ func TestAFileThatIsNoSoundResultIsRefusedWithItsReason(t *testing.T) {
 	}
 }
 
-func TestAFileCannotSteerATerminal(t *testing.T) {
+func TestRead_StripsControlCharacters(t *testing.T) {
 	r := run(Count("sent", "", 1))
 	r.Warnings = []string{"\x1b[2J\u009b\r\\new"}
 	if got, err := read(t, saved(t, r)); err != nil || got.Warnings[0] != ` [2J  \new` {
@@ -100,7 +100,7 @@ func TestAFileCannotSteerATerminal(t *testing.T) {
 	}
 }
 
-func TestAChangeIsJudgedByItsDirectionAndItsSize(t *testing.T) {
+func TestChange_VerdictUsesDirectionAndSize(t *testing.T) {
 	cost := func(v float64) Figure { return Cost("x", "", v, Milliseconds) }
 	for _, c := range []struct {
 		a, b Figure
@@ -124,7 +124,7 @@ func TestAChangeIsJudgedByItsDirectionAndItsSize(t *testing.T) {
 	}
 }
 
-func TestADiffNamesAllThatDiffersBesidesTheFigures(t *testing.T) {
+func TestDiff_ListsDifferentSettings(t *testing.T) {
 	a, b := run(Count("old", "", 1)), run(Count("new", "", 2))
 	a.Settings, b.Settings = []Setting{{"users", "4"}, {"size", "9"}}, []Setting{{"users", "8"}, {"size", "9"}, {"rate", "5"}}
 	a.Environment, b.Load, b.Warnings = []Setting{{"GOGC", "50"}}, "group", []string{"It was busy."}
@@ -140,7 +140,7 @@ func TestADiffNamesAllThatDiffersBesidesTheFigures(t *testing.T) {
 	}
 }
 
-func TestTheCSVHasExactNumbersAndNoFormulas(t *testing.T) {
+func TestCSV_HasExactNumbersAndNoFormulas(t *testing.T) {
 	r := run(Cost("memory", "", 123456789, Bytes), Cost("unknown", "", math.NaN(), Bytes))
 	r.Settings = []Setting{{"scenario", "=1+1"}}
 	r.Series = []Series{{Name: "rate", Unit: PerSecond, Points: [][2]float64{{1, 2.5}}}}
@@ -157,7 +157,7 @@ func TestTheCSVHasExactNumbersAndNoFormulas(t *testing.T) {
 	}
 }
 
-func TestValuesAreShortAndKeepTheirSize(t *testing.T) {
+func TestUnit_FormatIsShortAndKeepsMagnitude(t *testing.T) {
 	for want, got := range map[string]string{
 		"1,234,568/s": PerSecond.Format(1234567.8), "12.3 µs": Microseconds.Format(12.345), "0.08 cores": Cores.Format(0.08),
 		"-1.50 KiB": Bytes.Format(-1536), "3 GiB/s": BytesPerSecond.Format(3 << 30), "0": Things.Format(1e-9), "100": Things.Format(100),

@@ -10,7 +10,7 @@ import (
 	"kith/loadtest/result"
 )
 
-func TestObjectivesAreCheckedInTheUnitsOfTheirFigures(t *testing.T) {
+func TestObjective_UsesUnitsOfFigures(t *testing.T) {
 	figures := result.Figures{
 		result.Cost("p99", "", 50, result.Milliseconds), result.Cost("p99.9", "", 1500, result.Milliseconds), result.Faults("lost", 0),
 		result.Cost("cpu", "", 12, result.Microseconds), result.Cost("memory", "", 2048, result.Bytes), result.Gain("rate", "", 900, result.PerSecond),
@@ -49,13 +49,13 @@ func TestObjectivesAreCheckedInTheUnitsOfTheirFigures(t *testing.T) {
 	}
 }
 
-func TestALatencyWithoutAUnitIsRefusedBeforeTheRun(t *testing.T) {
+func TestParse_RejectsLatencyWithoutUnit(t *testing.T) {
 	if _, err := Parse("lost=0,p99.9<50"); exit.Of(err) != exit.Usage {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestTheSearchFindsTheHighestRate(t *testing.T) {
+func TestHighest_FindsRate(t *testing.T) {
 	const most = 1_000_000
 	for _, limit := range []int{0, 1, 7, 999, 1000, 1001, 54_321, most - 1, most} {
 		seen, runs := map[int]bool{}, 0
@@ -70,7 +70,7 @@ func TestTheSearchFindsTheHighestRate(t *testing.T) {
 	}
 }
 
-func TestAnErrorEndsTheSearchWithoutARate(t *testing.T) {
+func TestHighest_StopsOnError(t *testing.T) {
 	died := errors.New("died")
 	held, _, err := Highest(1, 100, func(rate int) (bool, error) {
 		if rate > 4 {

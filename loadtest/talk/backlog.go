@@ -1,48 +1,48 @@
-package talk
+package simclient
 
 // This file has the open loop: a person sends when a message is due, and not when an earlier one is through.
 
 // Due adds a message that should have been written at a time, from which its latency counts. Conversation.Send sends it,
 // unless the person is not connected or has Rules.InFlight messages without an acknowledgement: then it waits.
-func (p *Person) Due(at int64) {
-	p.due = append(p.due, at)
-	p.Give(0)
+func (u *User) Due(at int64) {
+	u.due = append(u.due, at)
+	u.AddSlots(0)
 }
 
 // Backlog returns the number of messages that are due and not sent.
-func (p *Person) Backlog() int { return len(p.due) }
+func (u *User) Backlog() int { return len(u.due) }
 
 // GiveUp drops the messages that are due and not sent, and returns their number. Each counts as acknowledged and delivered
 // now, because it would have taken at least so long.
-func (p *Person) GiveUp() (unsent int) {
-	r := p.conversation.rules
+func (u *User) GiveUp() (unsent int) {
+	r := u.conversation.config
 	now := r.Now()
-	for _, at := range p.due {
+	for _, at := range u.due {
 		if r.Times != nil {
 			Record(r.Times.Acked, now-at)
 			Record(r.Times.Delivered, now-at)
 		}
 	}
-	unsent, p.due = len(p.due), nil
+	unsent, u.due = len(u.due), nil
 	return unsent
 }
 
 // appendDue appends the frames of the messages that are due and may be sent. It does not wait for deliveries, so that people
 // can write to those who are away.
-func (p *Person) appendDue(out []byte) ([]byte, error) {
-	c, n := p.conversation, 0
-	for ; n < len(p.due) && p.Ready() && p.unacked < c.rules.InFlight && c.Account.MakeRoom(p.member); n++ {
-		frame, err := p.Next(p.due[n])
+func (u *User) appendDue(out []byte) ([]byte, error) {
+	c, n := u.conversation, 0
+	for ; n < len(u.due) && u.Ready() && u.unacked < c.config.InFlight && c.Checker.GrowWindow(u.member); n++ {
+		frame, err := u.Next(u.due[n])
 		if err != nil {
 			return out, err
 		}
 		out = append(out, frame...)
-		p.unacked++
+		u.unacked++
 	}
-	if n == len(p.due) {
-		p.due = p.due[:0] // Without a backlog, nothing is allocated.
+	if n == len(u.due) {
+		u.due = u.due[:0] // Without a backlog, nothing is allocated.
 	} else {
-		p.due = p.due[n:]
+		u.due = u.due[n:]
 	}
 	return out, nil
 }

@@ -1,4 +1,4 @@
-package talk
+package simclient
 
 import (
 	"bytes"
@@ -31,7 +31,7 @@ const upgrade = "GET /connection/websocket HTTP/1.1\r\nHost: load\r\nUpgrade: we
 const switching = "HTTP/1.1 "
 
 // Hello implements Codec.
-func (c Centrifuge) Hello(*Person) []byte {
+func (c Centrifuge) Hello(*User) []byte {
 	if c.Raw {
 		return nil
 	}
@@ -160,7 +160,7 @@ func filler(n int) string {
 }
 
 // Read implements Codec.
-func (c Centrifuge) Read(b []byte, h Hearer) (n int, err error) {
+func (c Centrifuge) Read(b []byte, h Handler) (n int, err error) {
 	if c.Raw {
 		size, head := binary.Uvarint(b)
 		switch {
@@ -191,7 +191,7 @@ func (c Centrifuge) Read(b []byte, h Hearer) (n int, err error) {
 }
 
 // greeting reads the response to the upgrade request.
-func greeting(b []byte, h Hearer) (n int, err error) {
+func greeting(b []byte, h Handler) (n int, err error) {
 	end := bytes.Index(b, []byte("\r\n\r\n"))
 	if end < 0 {
 		return 0, nil

@@ -5,7 +5,7 @@
 // The load shares the machine with the server, so this package is optimized. The frame
 // of a message is encoded once, and then only its digits change. Input is parsed in
 // place. Neither allocates memory.
-package talk
+package simclient
 
 import (
 	"github.com/centrifugal/protocol"
@@ -17,7 +17,7 @@ import (
 type Codec interface {
 	// Hello returns what a user writes before any command. The server's answer calls
 	// Hearer.Greeted. If Hello returns nil, there is no answer.
-	Hello(p *Person) []byte
+	Hello(p *User) []byte
 	// Connect, Call and Subscribe return the frames of commands. A position, unless it is nil, asks for all after it.
 	Connect(id uint32, token string, from ...*Position) ([]byte, error)
 	Call(id uint32, method string, req entity.Message) ([]byte, error)
@@ -31,26 +31,26 @@ type Codec interface {
 	Decode(data []byte, resp entity.Message) error
 	// Read reads the first frame of b and calls h with its content, which is valid only
 	// during the call. n is 0 if b does not hold a whole frame.
-	Read(b []byte, h Hearer) (n int, err error)
+	Read(b []byte, h Handler) (n int, err error)
 	// Echoes reports whether senders also receive their own messages.
 	Echoes() bool
 }
 
-// A Hearer processes what the server sends.
-type Hearer interface {
+// A Handler processes what the server sends.
+type Handler interface {
 	Greeted() error
 	Pinged()
 	Replied(id uint32, data []byte) error
 	Refused(id, code uint32, sentence []byte) error
 	// Channel returns the only channel that it subscribes to.
 	Channel() string
-	// Placed is called when the server says where a channel begins. result is nil if that answers no command.
-	Placed(at Position, result *protocol.SubscribeResult) error
+	// Subscribed is called when the server says where a channel begins. result is nil if that answers no command.
+	Subscribed(at Position, result *protocol.SubscribeResult) error
 	// Acked is called for the reply to a message.
 	Acked(id uint32, seq uint64) error
-	// Heard is called for each event of a channel. text is nil if the event is not a
+	// Received is called for each event of a channel. text is nil if the event is not a
 	// message.
-	Heard(channel []byte, seq uint64, text []byte) error
+	Received(channel []byte, seq uint64, text []byte) error
 }
 
 // FirstID is the command id of the first message. From here on all ids have the same
@@ -66,15 +66,15 @@ type Message struct {
 	id      []byte // the part with the id of the command
 	request []byte // the digits at the end of the request id
 	put     func(b []byte, id uint64)
-	foreign Foreign // if it is set, it makes each frame anew
+	peer    PeerProtocol // if it is set, it makes each frame anew
 
 	others, seat uint64 // The conversations of one connection take turns with the ids.
 }
 
 // Numbered returns the frame of the nth message. It is valid until the next call.
 func (m *Message) Numbered(n uint64) []byte {
-	if m.foreign != nil {
-		m.frame = m.foreign.AppendMessage(m.frame[:0], n, m.Text)
+	if m.peer != nil {
+		m.frame = m.peer.AppendMessage(m.frame[:0], n, m.Text)
 		return m.frame
 	}
 	m.put(m.id, FirstID+n*(1+m.others)+m.seat)

@@ -1,4 +1,4 @@
-package talk
+package simclient
 
 import (
 	"encoding/binary"
@@ -15,7 +15,7 @@ type Echo struct{}
 var errNoCommands = errors.New("an echo server takes no commands")
 
 // Hello implements Codec.
-func (Echo) Hello(p *Person) []byte {
+func (Echo) Hello(p *User) []byte {
 	return echo.AppendHello(nil, uint32(p.conversation.number), byte(p.member))
 }
 
@@ -39,7 +39,7 @@ func (Echo) Echoes() bool { return false }
 
 // Message implements Codec.
 func (Echo) Message(_ string, _ uint64, textBytes int) (*Message, error) {
-	m := &Message{frame: echo.Begin(nil, echo.Message, echo.NumberBytes+textBytes), put: binary.BigEndian.PutUint64}
+	m := &Message{frame: echo.AppendHeader(nil, echo.Message, echo.NumberBytes+textBytes), put: binary.BigEndian.PutUint64}
 	m.frame = append(m.frame, make([]byte, echo.NumberBytes)...)
 	m.frame = append(m.frame, filler(textBytes)...)
 	m.id, m.Text = m.frame[echo.HeadBytes:][:echo.NumberBytes], m.frame[echo.HeadBytes+echo.NumberBytes:]
@@ -47,8 +47,8 @@ func (Echo) Message(_ string, _ uint64, textBytes int) (*Message, error) {
 }
 
 // Read implements Codec.
-func (Echo) Read(b []byte, h Hearer) (n int, err error) {
-	kind, rest, n := echo.Next(b)
+func (Echo) Read(b []byte, h Handler) (n int, err error) {
+	kind, rest, n := echo.NextFrame(b)
 	switch {
 	case n == 0:
 		return 0, nil
@@ -57,7 +57,7 @@ func (Echo) Read(b []byte, h Hearer) (n int, err error) {
 	case kind == echo.Done && len(rest) == 2*echo.NumberBytes:
 		return n, h.Acked(uint32(binary.BigEndian.Uint64(rest)), binary.BigEndian.Uint64(rest[echo.NumberBytes:]))
 	case kind == echo.Told && len(rest) > echo.NumberBytes:
-		return n, h.Heard(nil, binary.BigEndian.Uint64(rest), rest[echo.NumberBytes:])
+		return n, h.Received(nil, binary.BigEndian.Uint64(rest), rest[echo.NumberBytes:])
 	}
 	return n, fmt.Errorf("the echo server sent an invalid frame: %.40q", b)
 }

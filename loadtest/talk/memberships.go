@@ -1,4 +1,4 @@
-package talk
+package simclient
 
 import (
 	"fmt"
@@ -20,37 +20,37 @@ type call struct {
 	times *hdrhistogram.Histogram
 }
 
-// Also lets the person's connection serve a member of another conversation, which needs no script and no link. Call it before the
+// AddMembership lets the person's connection serve a member of another conversation, which needs no script and no link. Call it before the
 // first message.
-func (p *Person) Also(seat *Person) {
-	if p.seats == nil {
-		p.seats = []*Person{p}
+func (u *User) AddMembership(seat *User) {
+	if u.memberships == nil {
+		u.memberships = []*User{u}
 	}
-	p.seats, seat.host = append(p.seats, seat), p
+	u.memberships, seat.host = append(u.memberships, seat), u
 }
 
-// Seats returns the person in each of their conversations, beginning with themselves.
-func (p *Person) Seats() []*Person {
-	if p.seats == nil {
-		return []*Person{p}
+// Memberships returns the person in each of their conversations, beginning with themselves.
+func (u *User) Memberships() []*User {
+	if u.memberships == nil {
+		return []*User{u}
 	}
-	return p.seats
+	return u.memberships
 }
 
 // Host returns the person whose connection this one uses.
-func (p *Person) Host() *Person {
-	if p.host != nil {
-		return p.host
+func (u *User) Host() *User {
+	if u.host != nil {
+		return u.host
 	}
-	return p
+	return u
 }
 
-// seatOf returns the person in the conversation with a channel, or nil.
-func (p *Person) seatOf(channel []byte) *Person {
-	if string(channel) == p.conversation.channel {
-		return p
+// membershipOf returns the person in the conversation with a channel, or nil.
+func (u *User) membershipOf(channel []byte) *User {
+	if string(channel) == u.conversation.channel {
+		return u
 	}
-	for _, seat := range p.seats {
+	for _, seat := range u.memberships {
 		if string(channel) == seat.conversation.channel {
 			return seat
 		}
@@ -59,11 +59,11 @@ func (p *Person) seatOf(channel []byte) *Person {
 }
 
 // Send is Conversation.Send for all of the person's conversations.
-func (p *Person) Send() error {
-	if p.seats == nil {
-		return p.conversation.Send()
+func (u *User) Send() error {
+	if u.memberships == nil {
+		return u.conversation.Send()
 	}
-	for _, seat := range p.seats {
+	for _, seat := range u.memberships {
 		if err := seat.conversation.Send(); err != nil {
 			return err
 		}
@@ -72,12 +72,12 @@ func (p *Person) Send() error {
 }
 
 // Seq returns that of the last event which the person has of their conversation.
-func (p *Person) Seq() uint64 { return max(p.seq, p.Host().first[p.conversation.channel].Seq) }
+func (u *User) Seq() uint64 { return max(u.seq, u.Host().first[u.conversation.channel].Seq) }
 
 // Positions returns how far the person has received each channel, as an SDK sends it when it connects again.
-func (p *Person) Positions() (all []*Position) {
-	for _, at := range p.first {
-		if seat := p.seatOf([]byte(at.Channel)); seat != nil {
+func (u *User) Positions() (all []*Position) {
+	for _, at := range u.first {
+		if seat := u.membershipOf([]byte(at.Channel)); seat != nil {
 			at.Seq = seat.Seq()
 		}
 		all = append(all, &at)
@@ -86,46 +86,46 @@ func (p *Person) Positions() (all []*Position) {
 }
 
 // Call calls a method on the connection of a person who is ready. The time from due until the reply goes into a histogram.
-func (p *Person) Call(method string, req entity.Message, due int64, times *hdrhistogram.Histogram) error {
-	id := firstCallID + p.called%(FirstID-firstCallID)
-	frame, err := p.Codec().Call(id, method, req)
+func (u *User) Call(method string, req entity.Message, due int64, times *hdrhistogram.Histogram) error {
+	id := firstCallID + u.called%(FirstID-firstCallID)
+	frame, err := u.Codec().Call(id, method, req)
 	if err != nil {
 		return err
 	}
-	if p.called++; p.calls == nil {
-		p.calls = map[uint32]call{}
+	if u.called++; u.calls == nil {
+		u.calls = map[uint32]call{}
 	}
-	p.calls[id] = call{due, times}
-	if err := p.Link.Write(frame); err != nil {
-		return fmt.Errorf("%s: call %s: %w", p.Name, method, err)
+	u.calls[id] = call{due, times}
+	if err := u.Link.Write(frame); err != nil {
+		return fmt.Errorf("%s: call %s: %w", u.Name, method, err)
 	}
 	return nil
 }
 
 // Busy reports whether the person waits for the answer to a command, or has a message to send.
-func (p *Person) Busy() bool {
-	return !p.Ready() || len(p.calls) > 0 || slices.ContainsFunc(p.Seats(), func(s *Person) bool { return s.unacked > 0 || len(s.due) > 0 })
+func (u *User) Busy() bool {
+	return !u.Ready() || len(u.calls) > 0 || slices.ContainsFunc(u.Memberships(), func(s *User) bool { return s.unacked > 0 || len(s.due) > 0 })
 }
 
 // Leave is Disconnected for somebody who wants to go. What is written until they are back has no latency for them, but it must arrive.
-func (p *Person) Leave() {
-	p.Disconnected()
-	p.away = true
+func (u *User) Leave() {
+	u.Disconnected()
+	u.away = true
 }
 
 // resume goes on in all conversations when the script is done.
-func (p *Person) resume() {
-	for _, seat := range p.Seats() {
-		if p.away {
-			_, seat.missed = seat.conversation.Account.Span()
-			seat.since = p.conversation.rules.Now()
+func (u *User) resume() {
+	for _, seat := range u.Memberships() {
+		if u.away {
+			_, seat.missed = seat.conversation.Checker.Span()
+			seat.since = u.conversation.config.Now()
 		}
-		seat.repeat()
+		seat.resendUnacked()
 	}
-	p.away = false
+	u.away = false
 }
 
 // CaughtUp reports whether the person is ready, and has all that anybody had when they came back.
-func (p *Person) CaughtUp() bool {
-	return p.Ready() && !slices.ContainsFunc(p.Seats(), func(s *Person) bool { return s.Seq() < s.missed })
+func (u *User) CaughtUp() bool {
+	return u.Ready() && !slices.ContainsFunc(u.Memberships(), func(s *User) bool { return s.Seq() < s.missed })
 }

@@ -1,4 +1,4 @@
-package talk
+package simclient
 
 import (
 	"bytes"
@@ -84,7 +84,7 @@ func within(b []byte, path ...protowire.Number) (value []byte, err error) {
 }
 
 // readProtobuf reads a message of length-prefixed replies.
-func readProtobuf(b []byte, h Hearer) error {
+func readProtobuf(b []byte, h Handler) error {
 	for len(b) > 0 {
 		size, head := binary.Uvarint(b)
 		if head <= 0 || uint64(len(b)-head) < size {
@@ -99,7 +99,7 @@ func readProtobuf(b []byte, h Hearer) error {
 }
 
 // readReply reads one reply. An empty one is a ping.
-func readReply(b []byte, h Hearer) error {
+func readReply(b []byte, h Handler) error {
 	if len(b) == 0 {
 		h.Pinged()
 		return nil
@@ -137,7 +137,7 @@ func readReply(b []byte, h Hearer) error {
 	return readWhole(whole, h)
 }
 
-func readWhole(b []byte, h Hearer) error {
+func readWhole(b []byte, h Handler) error {
 	r := &protocol.Reply{}
 	if err := r.UnmarshalVT(b); err != nil {
 		return err
@@ -147,7 +147,7 @@ func readWhole(b []byte, h Hearer) error {
 
 // readResult reads the result of a call. The result of Messages.Send begins with the
 // seq.
-func readResult(id uint32, data []byte, h Hearer) error {
+func readResult(id uint32, data []byte, h Handler) error {
 	if id < FirstID {
 		return h.Replied(id, data)
 	}
@@ -159,7 +159,7 @@ func readResult(id uint32, data []byte, h Hearer) error {
 }
 
 // readPush reads the push in a reply.
-func readPush(b, reply []byte, h Hearer) error {
+func readPush(b, reply []byte, h Handler) error {
 	var channel []byte
 	for len(b) > 0 {
 		f, rest, err := next(b)
@@ -179,7 +179,7 @@ func readPush(b, reply []byte, h Hearer) error {
 	return readWhole(reply, h)
 }
 
-func readPublication(channel, b []byte, h Hearer) error {
+func readPublication(channel, b []byte, h Handler) error {
 	var seq uint64
 	var event []byte
 	for len(b) > 0 {
@@ -197,13 +197,13 @@ func readPublication(channel, b []byte, h Hearer) error {
 	}
 	kind, err := find(event, eventType)
 	if err != nil || kind.n != messageSent {
-		return errors.Join(err, h.Heard(channel, seq, nil))
+		return errors.Join(err, h.Received(channel, seq, nil))
 	}
 	text, err := within(event, eventBody, sentContent, contentText, textText)
 	if err != nil {
 		return err
 	}
-	return h.Heard(channel, seq, orEmpty(text))
+	return h.Received(channel, seq, orEmpty(text))
 }
 
 // orEmpty returns a text that is not nil: nil stands for an event that is not a
@@ -217,7 +217,7 @@ func orEmpty(text []byte) []byte {
 
 // readJSON reads a message of replies, one per line. It relies on the order in which
 // the server writes the members; the tests of package wire check that order.
-func readJSON(b []byte, h Hearer) error {
+func readJSON(b []byte, h Handler) error {
 	for len(b) > 0 {
 		line, rest, _ := bytes.Cut(b, []byte{'\n'})
 		if err := readLine(line, h); err != nil {
@@ -228,7 +228,7 @@ func readJSON(b []byte, h Hearer) error {
 	return nil
 }
 
-func readLine(b []byte, h Hearer) error {
+func readLine(b []byte, h Handler) error {
 	if len(b) == len(`{}`) {
 		h.Pinged()
 		return nil
@@ -259,7 +259,7 @@ func readLine(b []byte, h Hearer) error {
 	return h.Acked(id, digits(seq))
 }
 
-func readWholeLine(b []byte, h Hearer) error {
+func readWholeLine(b []byte, h Handler) error {
 	r := &protocol.Reply{}
 	if err := json.Unmarshal(b, r); err != nil {
 		return err
@@ -268,18 +268,18 @@ func readWholeLine(b []byte, h Hearer) error {
 }
 
 // readLinePublication reads a publication in JSON, from its event on.
-func readLinePublication(channel, event []byte, h Hearer) error {
+func readLinePublication(channel, event []byte, h Handler) error {
 	at := bytes.LastIndex(event, []byte(`,"offset":`))
 	if at < 0 {
 		return nil
 	}
 	seq := digits(event[at+len(`,"offset":`):])
 	if !bytes.HasPrefix(event, []byte(`{"type":"MessageSent"`)) {
-		return h.Heard(channel, seq, nil)
+		return h.Received(channel, seq, nil)
 	}
 	_, text, _ := bytes.Cut(event, []byte(`"text":{"text":"`))
 	text, _, _ = bytes.Cut(text, []byte{'"'}) // A sealed text contains nothing that has to be escaped.
-	return h.Heard(channel, seq, orEmpty(text))
+	return h.Received(channel, seq, orEmpty(text))
 }
 
 // digits reads the number at the beginning of b.

@@ -1,4 +1,4 @@
-package talk
+package simclient
 
 import (
 	"errors"
@@ -23,48 +23,48 @@ type Position struct {
 }
 
 // Position returns how far the person has received their conversation, or nil if they have never had it.
-func (p *Person) Position() *Position {
-	at, known := p.Host().first[p.conversation.channel]
+func (u *User) Position() *Position {
+	at, known := u.Host().first[u.conversation.channel]
 	if !known {
 		return nil
 	}
-	at.Seq = max(at.Seq, p.seq)
+	at.Seq = max(at.Seq, u.seq)
 	return &at
 }
 
 // Recovered reports whether the person has got their conversation back since they lost their connection.
-func (p *Person) Recovered() bool { return p.recovered }
+func (u *User) Recovered() bool { return u.recovered }
 
 // Disconnected makes the person wait for the next Begin. After their script they repeat the messages that have no answer.
-func (p *Person) Disconnected() {
-	p.Script = slices.DeleteFunc(p.Script, func(s Step) bool { return s.Once })
-	p.greeted, p.answered, p.out = false, 0, p.out[:0]
-	for _, seat := range p.Seats() {
+func (u *User) Disconnected() {
+	u.Script = slices.DeleteFunc(u.Script, func(s Step) bool { return s.Once })
+	u.greeted, u.answered, u.out = false, 0, u.out[:0]
+	for _, seat := range u.Memberships() {
 		seat.recovered = false
 	}
 }
 
-// repeat appends the messages that are not acknowledged to the output, in order and with their request ids.
-func (p *Person) repeat() {
-	if p.Give(0); p.message == nil {
+// resendUnacked appends the messages that are not acknowledged to the output, in order and with their request ids.
+func (u *User) resendUnacked() {
+	if u.AddSlots(0); u.message == nil {
 		return
 	}
-	for n := range p.conversation.Account.Unacked(p.member, p.message.Text) {
-		p.Host().out = append(p.Host().out, p.message.Numbered(n)...)
+	for n := range u.conversation.Checker.Unacked(u.member, u.message.Text) {
+		u.Host().out = append(u.Host().out, u.message.Numbered(n)...)
 	}
 }
 
-// Placed implements Hearer.
-func (p *Person) Placed(at Position, result *protocol.SubscribeResult) error {
-	seat := p.seatOf([]byte(at.Channel))
+// Subscribed implements Hearer.
+func (u *User) Subscribed(at Position, result *protocol.SubscribeResult) error {
+	seat := u.membershipOf([]byte(at.Channel))
 	if seat != nil && result.GetWasRecovering() && !result.Recovered {
 		return fmt.Errorf("cannot recover from %+v: the server goes on at %+v", seat.Position(), at)
 	}
-	if _, known := p.first[at.Channel]; !known {
-		if p.first == nil {
-			p.first = map[string]Position{}
+	if _, known := u.first[at.Channel]; !known {
+		if u.first == nil {
+			u.first = map[string]Position{}
 		}
-		p.first[at.Channel] = at
+		u.first[at.Channel] = at
 	}
 	if seat != nil && result.GetRecovered() {
 		seat.recovered = true
@@ -81,12 +81,12 @@ func (at *Position) request(channel string) *protocol.SubscribeRequest {
 }
 
 // readRare reads a reply that is about the connection or a subscription. These are few, so the library decodes them.
-func readRare(r *protocol.Reply, h Hearer) error {
+func readRare(r *protocol.Reply, h Handler) error {
 	if end := r.GetPush().GetDisconnect(); end != nil {
 		return ended(end.Code, end.Reason)
 	}
 	if s := r.GetPush().GetSubscribe(); s != nil {
-		return h.Placed(Position{r.Push.Channel, s.Epoch, s.Offset}, nil)
+		return h.Subscribed(Position{r.Push.Channel, s.Epoch, s.Offset}, nil)
 	}
 	if r.Push != nil {
 		return nil
@@ -96,7 +96,7 @@ func readRare(r *protocol.Reply, h Hearer) error {
 		results = map[string]*protocol.SubscribeResult{h.Channel(): r.Subscribe}
 	}
 	for channel, s := range results {
-		if err := h.Placed(Position{channel, s.Epoch, s.Offset}, s); err != nil {
+		if err := h.Subscribed(Position{channel, s.Epoch, s.Offset}, s); err != nil {
 			return err
 		}
 	}

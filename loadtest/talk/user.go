@@ -1,4 +1,4 @@
-package talk
+package simclient
 
 import (
 	"fmt"
@@ -38,15 +38,15 @@ func Record(h *hdrhistogram.Histogram, nanos int64) {
 	}
 }
 
-// Rules describes the conversations of a load.
-type Rules struct {
+// Config describes the conversations of a load.
+type Config struct {
 	Codec     Codec
 	Run       string // eight characters, unique for each run
 	TextBytes int
 	InFlight  int
 	Open      bool // messages come from Person.Due, and none follows by itself
 	Senders   int  // the first people of each conversation send
-	Seal      *oracle.Seal
+	Signer    *oracle.Signer
 	Times     *Times // nil if latency is not measured
 
 	Now     func() int64     // in nanoseconds, from any starting point
@@ -57,41 +57,41 @@ type Rules struct {
 
 // A Conversation is a group of people who receive each other's messages.
 type Conversation struct {
-	Account *oracle.Account
-	People  []*Person
+	Checker *oracle.Checker
+	Users   []*User
 
-	rules   *Rules
+	config  *Config
 	number  int    // in this run
 	id      uint64 // at the server; 0 if not known yet
 	channel string
-	free    []*Person // people with free slots
-	spare   []*Person
+	free    []*User // people with free slots
+	spare   []*User
 	out     []byte
 }
 
 // NewConversation returns the nth conversation of a run, with people of these names.
-func NewConversation(r *Rules, n int, names []string) *Conversation {
-	c, places := &Conversation{rules: r, number: n}, r.InFlight
+func NewConversation(r *Config, n int, names []string) *Conversation {
+	c, places := &Conversation{config: r, number: n}, r.InFlight
 	if r.Open {
 		places = 1 // The account makes room as it is needed.
 	}
-	c.Account = oracle.NewAccount(r.Seal, oracle.Rules{
+	c.Checker = oracle.NewChecker(r.Signer, oracle.Config{
 		Number: n, Members: len(names), Senders: r.Senders, InFlight: places, HearOwn: r.Codec.Echoes(),
 	})
 	for i, name := range names {
-		c.People = append(c.People, &Person{Name: name, conversation: c, member: i})
+		c.Users = append(c.Users, &User{Name: name, conversation: c, member: i})
 	}
-	c.Account.Free = func(sender int) {
+	c.Checker.Free = func(sender int) {
 		r.Through()
 		if !r.Open {
-			c.People[sender].Give(1)
+			c.Users[sender].AddSlots(1)
 		}
 	}
 	return c
 }
 
-// Is sets the conversation's id at the server.
-func (c *Conversation) Is(id uint64) {
+// SetID sets the conversation's id at the server.
+func (c *Conversation) SetID(id uint64) {
 	c.id, c.channel = id, ChannelOf(id)
 }
 
@@ -105,7 +105,7 @@ func (c *Conversation) ID() uint64 { return c.id }
 func (c *Conversation) Channel() string { return c.channel }
 
 // Senders returns the people who send.
-func (c *Conversation) Senders() []*Person { return c.People[:c.rules.Senders] }
+func (c *Conversation) Senders() []*User { return c.Users[:c.config.Senders] }
 
 // Send sends messages for all free slots. All messages of one person leave in one
 // write.
@@ -114,7 +114,7 @@ func (c *Conversation) Send() error {
 	c.free = c.spare[:0]
 	for _, p := range free {
 		p.waiting = false
-		if err := p.use(); err != nil {
+		if err := p.fillSlots(); err != nil {
 			return err
 		}
 	}
@@ -130,17 +130,17 @@ type Link interface {
 
 // A Step is one command of a script, with an optional function for its reply. Without a frame it is left out.
 type Step struct {
-	Frame func(p *Person, id uint32) ([]byte, error)
-	Reply func(p *Person, data []byte) error
+	Frame func(p *User, id uint32) ([]byte, error)
+	Reply func(p *User, data []byte) error
 	// Fine is the code of an error that counts as success. 0 stands for none.
 	Fine uint32
 	// Once leaves it out when the person connects again.
 	Once bool
 }
 
-// A Person is a member of a conversation with one connection. They send a hello, then
+// A User is a member of a conversation with one connection. They send a hello, then
 // the commands of their script one after the other, and then messages.
-type Person struct {
+type User struct {
 	Name   string
 	Script []Step
 	Link   Link
@@ -150,10 +150,10 @@ type Person struct {
 	greeted      bool
 	answered     int // commands of the script that were answered
 	message      *Message
-	foreign      *foreign // nil: they use the codec of the rules
-	slots        int      // free ones
-	waiting      bool     // in Conversation.free
-	out          []byte   // output for the server
+	peer         *peerAdapter // nil: they use the codec of the rules
+	slots        int          // free ones
+	waiting      bool         // in Conversation.free
+	out          []byte       // output for the server
 	now          int64
 	due          []int64 // of an open loop: when each message that is not sent yet was due
 	unacked      int     // of an open loop
@@ -163,89 +163,89 @@ type Person struct {
 	recovered bool
 
 	// These are for memberships.go.
-	host   *Person         // whose connection they use; nil if they have their own
-	seats  []*Person       // all who use theirs, and they first; nil if nobody else does
-	calls  map[uint32]call // by the id of the command
-	called uint32
-	away   bool   // they have left, and are not ready again
-	since  int64  // when they last came back
-	missed uint64 // the conversation's last seq at that time
+	host        *User           // whose connection they use; nil if they have their own
+	memberships []*User         // all who use theirs, and they first; nil if nobody else does
+	calls       map[uint32]call // by the id of the command
+	called      uint32
+	away        bool   // they have left, and are not ready again
+	since       int64  // when they last came back
+	missed      uint64 // the conversation's last seq at that time
 }
 
 // Codec returns the codec that the person uses.
-func (p *Person) Codec() Codec {
-	if p.foreign != nil {
-		return p.foreign
+func (u *User) Codec() Codec {
+	if u.peer != nil {
+		return u.peer
 	}
-	return p.conversation.rules.Codec
+	return u.conversation.config.Codec
 }
 
 // Conversation returns the person's conversation.
-func (p *Person) Conversation() *Conversation { return p.conversation }
+func (u *User) Conversation() *Conversation { return u.conversation }
 
 // Channel implements Hearer.
-func (p *Person) Channel() string { return p.conversation.channel }
+func (u *User) Channel() string { return u.conversation.channel }
 
 // Member returns the person's number in the conversation. Those below the number of
 // senders send.
-func (p *Person) Member() int { return p.member }
+func (u *User) Member() int { return u.member }
 
 // Ready reports whether the person's script is done.
-func (p *Person) Ready() bool {
-	p = p.Host()
-	return p.greeted && p.answered == len(p.Script)
+func (u *User) Ready() bool {
+	u = u.Host()
+	return u.greeted && u.answered == len(u.Script)
 }
 
 // Begin starts the connection. Call Take afterwards for the output.
-func (p *Person) Begin() error {
-	p.out = append(p.out, p.Codec().Hello(p)...)
-	if len(p.out) > 0 {
+func (u *User) Begin() error {
+	u.out = append(u.out, u.Codec().Hello(u)...)
+	if len(u.out) > 0 {
 		return nil
 	}
-	p.greeted = true
-	return p.step()
+	u.greeted = true
+	return u.step()
 }
 
-// Take returns the person's output. It is valid until the next call of any method.
-func (p *Person) Take() []byte {
-	b := p.out
-	p.out = p.out[:0]
+// TakeOutput returns the person's output. It is valid until the next call of any method.
+func (u *User) TakeOutput() []byte {
+	b := u.out
+	u.out = u.out[:0]
 	return b
 }
 
 // step appends the next command of the script to the output.
-func (p *Person) step() error {
-	for ; p.answered < len(p.Script); p.answered++ {
-		if b, err := p.Script[p.answered].Frame(p, uint32(p.answered+1)); err != nil || b != nil {
-			p.out = append(p.out, b...)
+func (u *User) step() error {
+	for ; u.answered < len(u.Script); u.answered++ {
+		if b, err := u.Script[u.answered].Frame(u, uint32(u.answered+1)); err != nil || b != nil {
+			u.out = append(u.out, b...)
 			return err
 		}
 	}
-	p.resume()
+	u.resume()
 	return nil
 }
 
-// Give adds slots for messages. Conversation.Send uses them.
-func (p *Person) Give(slots int) {
-	p.slots += slots
-	if !p.waiting {
-		p.waiting = true
-		p.conversation.free = append(p.conversation.free, p)
+// AddSlots adds slots for messages. Conversation.Send uses them.
+func (u *User) AddSlots(slots int) {
+	u.slots += slots
+	if !u.waiting {
+		u.waiting = true
+		u.conversation.free = append(u.conversation.free, u)
 	}
 }
 
-// Rest removes all slots.
-func (p *Person) Rest() { p.slots = 0 }
+// ClearSlots removes all slots.
+func (u *User) ClearSlots() { u.slots = 0 }
 
-// use sends the messages that are due, and one for each free slot.
-func (p *Person) use() error {
-	c := p.conversation
-	out, err := p.appendDue(c.out[:0])
+// fillSlots sends the messages that are due, and one for each free slot.
+func (u *User) fillSlots() error {
+	c := u.conversation
+	out, err := u.appendDue(c.out[:0])
 	if err != nil {
 		return err
 	}
-	for now := c.rules.Now(); p.slots > 0 && p.Ready() && c.Account.CanSend(p.member) && c.rules.May(); p.slots-- {
-		frame, err := p.Next(now)
+	for now := c.config.Now(); u.slots > 0 && u.Ready() && c.Checker.CanSend(u.member) && c.config.May(); u.slots-- {
+		frame, err := u.Next(now)
 		if err != nil {
 			return err
 		}
@@ -255,37 +255,37 @@ func (p *Person) use() error {
 	if len(out) == 0 {
 		return nil
 	}
-	if err := p.Host().Link.Write(out); err != nil {
-		return fmt.Errorf("%s: send: %w", p.Name, err)
+	if err := u.Host().Link.Write(out); err != nil {
+		return fmt.Errorf("%s: send: %w", u.Name, err)
 	}
 	return nil
 }
 
 // Next returns the frame of the person's next message. It is valid until the next call.
 // The conversation's account must have a free place for the message.
-func (p *Person) Next(now int64) ([]byte, error) {
-	c := p.conversation
-	if p.message == nil {
+func (u *User) Next(now int64) ([]byte, error) {
+	c := u.conversation
+	if u.message == nil {
 		var err error
-		if p.message, err = p.Codec().Message(c.rules.Run, c.id, c.rules.TextBytes); err != nil {
-			return nil, fmt.Errorf("%s: %w", p.Name, err)
+		if u.message, err = u.Codec().Message(c.config.Run, c.id, c.config.TextBytes); err != nil {
+			return nil, fmt.Errorf("%s: %w", u.Name, err)
 		}
-		if seats := p.Host().seats; seats != nil {
-			p.message.others, p.message.seat = uint64(len(seats)-1), uint64(slices.Index(seats, p))
+		if seats := u.Host().memberships; seats != nil {
+			u.message.others, u.message.seat = uint64(len(seats)-1), uint64(slices.Index(seats, u))
 		}
 	}
-	n := c.Account.Send(p.member, p.message.Text, now)
-	return p.message.Numbered(n), nil
+	n := c.Checker.Send(u.member, u.message.Text, now)
+	return u.message.Numbered(n), nil
 }
 
 // Read processes what the server has written to the person. It returns how many bytes
 // of b were complete frames.
-func (p *Person) Read(b []byte) (read int, err error) {
-	p.now = p.conversation.rules.Now()
+func (u *User) Read(b []byte) (read int, err error) {
+	u.now = u.conversation.config.Now()
 	for read < len(b) {
-		n, err := p.Codec().Read(b[read:], p)
+		n, err := u.Codec().Read(b[read:], u)
 		if err != nil {
-			return read, fmt.Errorf("%s: %w", p.Name, err)
+			return read, fmt.Errorf("%s: %w", u.Name, err)
 		}
 		if n == 0 {
 			break
@@ -296,81 +296,81 @@ func (p *Person) Read(b []byte) (read int, err error) {
 }
 
 // Greeted implements Hearer.
-func (p *Person) Greeted() error {
-	p.greeted = true
-	return p.step()
+func (u *User) Greeted() error {
+	u.greeted = true
+	return u.step()
 }
 
 // Pinged implements Hearer.
-func (p *Person) Pinged() { p.out = append(p.out, p.Codec().Pong()...) }
+func (u *User) Pinged() { u.out = append(u.out, u.Codec().Pong()...) }
 
 // Replied implements Hearer.
-func (p *Person) Replied(id uint32, data []byte) error {
-	if c, called := p.calls[id]; called {
-		delete(p.calls, id)
-		Record(c.times, p.now-c.due)
+func (u *User) Replied(id uint32, data []byte) error {
+	if c, called := u.calls[id]; called {
+		delete(u.calls, id)
+		Record(c.times, u.now-c.due)
 		return nil
 	}
-	if int(id) != p.answered+1 || p.answered == len(p.Script) {
-		return fmt.Errorf("received a reply to command %d instead of %d", id, p.answered+1)
+	if int(id) != u.answered+1 || u.answered == len(u.Script) {
+		return fmt.Errorf("received a reply to command %d instead of %d", id, u.answered+1)
 	}
-	if reply := p.Script[p.answered].Reply; reply != nil {
-		if err := reply(p, data); err != nil {
+	if reply := u.Script[u.answered].Reply; reply != nil {
+		if err := reply(u, data); err != nil {
 			return err
 		}
 	}
-	p.answered++
-	return p.step()
+	u.answered++
+	return u.step()
 }
 
 // Refused implements Hearer.
-func (p *Person) Refused(id, code uint32, sentence []byte) error {
-	if int(id) == p.answered+1 && p.answered < len(p.Script) && code != 0 && code == p.Script[p.answered].Fine {
-		p.answered++
-		return p.step()
+func (u *User) Refused(id, code uint32, sentence []byte) error {
+	if int(id) == u.answered+1 && u.answered < len(u.Script) && code != 0 && code == u.Script[u.answered].Fine {
+		u.answered++
+		return u.step()
 	}
 	return refused(id, code, sentence)
 }
 
 // Acked implements Hearer.
-func (p *Person) Acked(id uint32, seq uint64) error {
-	n, now := uint64(id)-FirstID, p.now
-	if seats := uint64(len(p.seats)); seats > 0 {
-		p, n = p.seats[n%seats], n/seats
+func (u *User) Acked(id uint32, seq uint64) error {
+	n, now := uint64(id)-FirstID, u.now
+	if seats := uint64(len(u.memberships)); seats > 0 {
+		u, n = u.memberships[n%seats], n/seats
 	}
-	at, ok := p.conversation.Account.Acked(p.member, n, seq)
-	if t := p.conversation.rules.Times; ok && t != nil {
+	at, ok := u.conversation.Checker.Acked(u.member, n, seq)
+	if t := u.conversation.config.Times; ok && t != nil {
 		Record(t.Acked, now-at)
 	}
-	if acked := p.conversation.rules.Acked; ok && acked != nil {
+	if acked := u.conversation.config.Acked; ok && acked != nil {
 		acked(at)
 	}
-	if ok && p.conversation.rules.Open {
-		p.unacked--
-		p.Give(0)
+	if ok && u.conversation.config.Open {
+		u.unacked--
+		u.AddSlots(0)
 	}
 	return nil
 }
 
-// Heard implements Hearer.
-func (p *Person) Heard(channel []byte, seq uint64, text []byte) error {
-	if seat := p.seatOf(channel); seat != nil {
-		seat.heard(seq, text, p.now)
-	} else if at, known := p.first[string(channel)]; known { // The person's own log.
+// Received implements Hearer.
+func (u *User) Received(channel []byte, seq uint64, text []byte) error {
+	if seat := u.membershipOf(channel); seat != nil {
+		seat.heard(seq, text, u.now)
+	} else if at, known := u.first[string(channel)]; known { // The person's own log.
 		at.Seq = seq
-		p.first[at.Channel] = at
+		u.first[at.Channel] = at
 	}
 	return nil
 }
 
-func (p *Person) heard(seq uint64, text []byte, now int64) {
-	c := p.conversation
-	if p.seq = seq; text == nil {
-		c.Account.Passed(p.member, seq)
+func (u *User) heard(seq uint64, text []byte, now int64) {
+	c := u.conversation
+	if u.seq = seq; text == nil {
+		c.Checker.Passed(u.member, seq)
 		return
 	}
-	at, ok := c.Account.Delivered(p.member, seq, text)
-	if t := c.rules.Times; ok && t != nil && at >= p.since {
+	at, ok := c.Checker.Delivered(u.member, seq, text)
+	if t := c.config.Times; ok && t != nil && at >= u.since {
 		Record(t.Delivered, now-at)
 		Record(t.Lately, now-at)
 	}

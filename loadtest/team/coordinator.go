@@ -3,7 +3,7 @@
 //
 // They talk in lines of JSON over standard input and output. So nothing listens on a port, a worker on another machine is just a
 // command that begins with ssh, and a worker ends when its leader does.
-package team
+package coordinator
 
 import (
 	"bufio"
@@ -26,10 +26,10 @@ const (
 	protocol = 1
 	// maxLineBytes bounds a question or an answer. The largest has 19,000 tokens of some hundred bytes.
 	maxLineBytes = 64 << 20
-	// pulseEvery is how often a worker says that it is alive.
-	pulseEvery = time.Second
-	// usualPatience is how long a worker may be silent. It is long, because a load may starve its machine.
-	usualPatience = 30 * time.Second
+	// heartbeatInterval is how often a worker says that it is alive.
+	heartbeatInterval = time.Second
+	// defaultTimeout is how long a worker may be silent. It is long, because a load may starve its machine.
+	defaultTimeout = 30 * time.Second
 	// MaxSkew is by how much the clocks may differ. The workers begin at a time of their own clock, so with 100 ms the
 	// ends of a measurement of 10 s are uncertain by 1 %.
 	MaxSkew = 100 * time.Millisecond
@@ -37,33 +37,33 @@ const (
 	endTimeout = 5 * time.Second
 )
 
-// A line is what a worker says.
-type line struct {
-	Protocol int             `json:"protocol"`
-	Pulse    bool            `json:"pulse,omitempty"` // it answers nothing
-	Now      time.Time       `json:"now"`
-	Answer   json.RawMessage `json:"answer,omitempty"`
-	Code     exit.Code       `json:"code,omitempty"`
-	Error    string          `json:"error,omitempty"`
+// A workerMessage is what a worker says.
+type workerMessage struct {
+	Protocol  int             `json:"protocol"`
+	Heartbeat bool            `json:"pulse,omitempty"` // it answers nothing
+	Now       time.Time       `json:"now"`
+	Answer    json.RawMessage `json:"answer,omitempty"`
+	Code      exit.Code       `json:"code,omitempty"`
+	Error     string          `json:"error,omitempty"`
 }
 
-// A Team is running workers. Close ends them.
-type Team struct {
-	workers  []*worker
-	patience time.Duration
+// A Group is running workers. Close ends them.
+type Group struct {
+	workers []*worker
+	timeout time.Duration
 }
 
 type worker struct {
 	name    string
 	process *exec.Cmd
 	input   io.WriteCloser
-	lines   chan line // closed when its output ends
-	broken  error     // why; set before lines is closed
+	lines   chan workerMessage // closed when its output ends
+	broken  error              // why; set before lines is closed
 }
 
 // Start starts a worker with each command, and compares their clocks with this one.
-func Start(ctx context.Context, commands [][]string) (*Team, error) {
-	t := &Team{patience: usualPatience}
+func Start(ctx context.Context, commands [][]string) (*Group, error) {
+	t := &Group{timeout: defaultTimeout}
 	for i, command := range commands {
 		w, err := start(fmt.Sprintf("load process %d of %d", i+1, len(commands)), command)
 		if err != nil {
@@ -83,7 +83,7 @@ func Start(ctx context.Context, commands [][]string) (*Team, error) {
 }
 
 func start(name string, command []string) (w *worker, err error) {
-	w = &worker{name: name, process: exec.Command(command[0], command[1:]...), lines: make(chan line)}
+	w = &worker{name: name, process: exec.Command(command[0], command[1:]...), lines: make(chan workerMessage)}
 	w.process.Stderr = os.Stderr
 	w.process.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C must not reach it directly; Close ends it.
 	if w.input, err = w.process.StdinPipe(); err != nil {
@@ -103,7 +103,7 @@ func start(name string, command []string) (w *worker, err error) {
 func (w *worker) read(out io.Reader) {
 	defer close(w.lines)
 	for lines := scan(out); lines.Scan(); {
-		var l line
+		var l workerMessage
 		if json.Unmarshal(lines.Bytes(), &l) != nil || l.Protocol != protocol {
 			w.broken = fmt.Errorf("is not of this version of Kith: it says %.80q", lines.Bytes())
 			return
@@ -120,13 +120,13 @@ func scan(from io.Reader) *bufio.Scanner {
 }
 
 // Size returns the number of workers.
-func (t *Team) Size() int { return len(t.workers) }
+func (g *Group) Size() int { return len(g.workers) }
 
 // CompareClocks returns an error if a worker's clock is certain to differ from this one by more than MaxSkew. A slow answer is no such proof.
-func (t *Team) CompareClocks(ctx context.Context) error {
-	return t.each(ctx, func(ctx context.Context, _ int, w *worker) error {
+func (g *Group) CompareClocks(ctx context.Context) error {
+	return g.each(ctx, func(ctx context.Context, _ int, w *worker) error {
 		asked := time.Now()
-		l, err := w.ask(ctx, nil, t.patience)
+		l, err := w.ask(ctx, nil, g.timeout)
 		if err != nil {
 			return err
 		}
@@ -139,10 +139,10 @@ func (t *Team) CompareClocks(ctx context.Context) error {
 }
 
 // Ask asks each worker a question, which must not be nil, and returns all answers. After an error only Close may be called.
-func Ask[Q, A any](ctx context.Context, t *Team, question func(worker int) Q) ([]A, error) {
+func Ask[Q, A any](ctx context.Context, t *Group, question func(worker int) Q) ([]A, error) {
 	answers := make([]A, len(t.workers))
 	return answers, t.each(ctx, func(ctx context.Context, i int, w *worker) error {
-		l, err := w.ask(ctx, question(i), t.patience)
+		l, err := w.ask(ctx, question(i), t.timeout)
 		if err == nil && json.Unmarshal(l.Answer, &answers[i]) != nil {
 			return exit.Errorf(exit.Process, "the answer of %s cannot be read", w.name)
 		}
@@ -151,11 +151,11 @@ func Ask[Q, A any](ctx context.Context, t *Team, question func(worker int) Q) ([
 }
 
 // each does something with all workers at once. The first error ends it.
-func (t *Team) each(ctx context.Context, do func(context.Context, int, *worker) error) error {
+func (g *Group) each(ctx context.Context, do func(context.Context, int, *worker) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var all sync.WaitGroup
-	for i, w := range t.workers {
+	for i, w := range g.workers {
 		all.Go(func() {
 			if err := do(ctx, i, w); err != nil {
 				fail(err)
@@ -166,22 +166,22 @@ func (t *Team) each(ctx context.Context, do func(context.Context, int, *worker) 
 	return context.Cause(ctx)
 }
 
-func (w *worker) ask(ctx context.Context, question any, patience time.Duration) (line, error) {
+func (w *worker) ask(ctx context.Context, question any, timeout time.Duration) (workerMessage, error) {
 	// It ends when the worker has read, or with Close. If it fails, the worker has died or is silent.
 	go func() { _ = json.NewEncoder(w.input).Encode(question) }()
 	for {
 		select {
 		case <-ctx.Done():
-			return line{}, context.Cause(ctx)
-		case <-time.After(patience):
-			return line{}, exit.Errorf(exit.Process, "%s has said nothing for %v, so there is no result", w.name, patience)
+			return workerMessage{}, context.Cause(ctx)
+		case <-time.After(timeout):
+			return workerMessage{}, exit.Errorf(exit.Process, "%s has said nothing for %v, so there is no result", w.name, timeout)
 		case l, alive := <-w.lines:
 			switch {
 			case !alive:
 				return l, exit.Errorf(exit.Process, "%s %w, so there is no result", w.name, w.broken)
 			case l.Error != "":
 				return l, exit.Errorf(max(l.Code, exit.Wrong), "%s: %s", w.name, l.Error)
-			case !l.Pulse:
+			case !l.Heartbeat:
 				return l, nil
 			}
 		}
@@ -189,11 +189,11 @@ func (w *worker) ask(ctx context.Context, question any, patience time.Duration) 
 }
 
 // Close ends the workers and waits for them. How they end no longer matters: all that they have found is in their answers.
-func (t *Team) Close() {
+func (g *Group) Close() {
 	var all sync.WaitGroup
-	for _, w := range t.workers {
+	for _, w := range g.workers {
 		all.Go(func() {
-			killer := time.AfterFunc(min(endTimeout, t.patience), func() {
+			killer := time.AfterFunc(min(endTimeout, g.timeout), func() {
 				_ = syscall.Kill(-w.process.Process.Pid, syscall.SIGKILL) // With all that it has started. They may have ended.
 			})
 			defer killer.Stop()
@@ -204,5 +204,5 @@ func (t *Team) Close() {
 		})
 	}
 	all.Wait()
-	t.workers = nil
+	g.workers = nil
 }

@@ -1,4 +1,4 @@
-package team
+package coordinator
 
 import (
 	"context"
@@ -49,7 +49,7 @@ func workers(clocks ...string) (commands [][]string) {
 	return commands
 }
 
-func two(t *testing.T) *Team {
+func two(t *testing.T) *Group {
 	team, err := Start(t.Context(), workers("0s", "0s"))
 	if err != nil {
 		t.Fatal(err)
@@ -58,7 +58,7 @@ func two(t *testing.T) *Team {
 	return team
 }
 
-func ask(t *testing.T, team *Team, orders ...string) ([]string, error) {
+func ask(t *testing.T, team *Group, orders ...string) ([]string, error) {
 	return Ask[string, string](t.Context(), team, func(i int) string { return orders[i] })
 }
 
@@ -69,7 +69,7 @@ func wantError(t *testing.T, err error, code exit.Code, text string) {
 	}
 }
 
-func TestEachWorkerAnswersItsQuestionAndEndsWithTheTeam(t *testing.T) {
+func TestAsk_EveryWorkerAnswers(t *testing.T) {
 	team := two(t)
 	if got, err := ask(t, team, "a", "b"); err != nil || !slices.Equal(got, []string{"A", "B"}) {
 		t.Errorf("the answers are %q, %v", got, err)
@@ -80,20 +80,20 @@ func TestEachWorkerAnswersItsQuestionAndEndsWithTheTeam(t *testing.T) {
 	}
 }
 
-func TestOneWorkerThatFailsEndsTheQuestionForAll(t *testing.T) {
+func TestAsk_OneFailureFailsAll(t *testing.T) {
 	_, err := ask(t, two(t), "wait", "die")
 	wantError(t, err, exit.Process, "load process 2 of 2 has died")
 	_, err = ask(t, two(t), "fail", "wait")
 	wantError(t, err, exit.Server, "load process 1 of 2: the server is gone")
 }
 
-func TestAWorkerThatHangsIsNoticedAndKilled(t *testing.T) {
+func TestAsk_KillsHungWorker(t *testing.T) {
 	team, err := Start(t.Context(), workers("0s"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer team.Close()
-	team.patience = 50 * time.Millisecond
+	team.timeout = 50 * time.Millisecond
 	if err := team.workers[0].process.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +101,7 @@ func TestAWorkerThatHangsIsNoticedAndKilled(t *testing.T) {
 	wantError(t, err, exit.Process, "has said nothing")
 }
 
-func TestAnotherClockIsNoticedAtTheStartAndLater(t *testing.T) {
+func TestCompareClocks_DetectsSkew(t *testing.T) {
 	for _, off := range []string{"5m", "-5m"} {
 		_, err := Start(t.Context(), workers("0s", off))
 		wantError(t, err, exit.Process, "the clock of load process 2 of 2 differs")
@@ -113,7 +113,7 @@ func TestAnotherClockIsNoticedAtTheStartAndLater(t *testing.T) {
 	wantError(t, team.CompareClocks(t.Context()), exit.Process, "the clock of load process 1 of 2 differs")
 }
 
-func TestAProgramThatIsNoWorkerIsRefused(t *testing.T) {
+func TestStart_RejectsNonWorker(t *testing.T) {
 	_, err := Start(t.Context(), [][]string{{"echo", `{"protocol":0}`}})
 	wantError(t, err, exit.Process, "is not of this version")
 	_, err = Start(t.Context(), [][]string{{t.TempDir() + "/missing"}})

@@ -1,4 +1,4 @@
-package team
+package coordinator
 
 import (
 	"context"
@@ -16,7 +16,7 @@ func Serve[Q, A any](ctx context.Context, in io.Reader, out io.Writer, now func(
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	var saying sync.Mutex
-	say := func(l line) {
+	say := func(l workerMessage) {
 		saying.Lock()
 		defer saying.Unlock()
 		if l.Protocol, l.Now = protocol, now(); json.NewEncoder(out).Encode(l) != nil {
@@ -24,8 +24,8 @@ func Serve[Q, A any](ctx context.Context, in io.Reader, out io.Writer, now func(
 		}
 	}
 	go func() { // Until the end.
-		for ; ctx.Err() == nil; time.Sleep(pulseEvery) {
-			say(line{Pulse: true})
+		for ; ctx.Err() == nil; time.Sleep(heartbeatInterval) {
+			say(workerMessage{Heartbeat: true})
 		}
 	}()
 	questions := make(chan []byte, 1) // A leader asks one at a time.
@@ -47,7 +47,7 @@ func Serve[Q, A any](ctx context.Context, in io.Reader, out io.Writer, now func(
 }
 
 // reply answers a question. Without one, the leader wants only the time.
-func reply[Q, A any](ctx context.Context, question *Q, answer func(context.Context, Q) (A, error)) (l line) {
+func reply[Q, A any](ctx context.Context, question *Q, answer func(context.Context, Q) (A, error)) (l workerMessage) {
 	if question == nil {
 		return l
 	}

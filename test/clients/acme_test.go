@@ -27,10 +27,10 @@ import (
 // same port.
 const proofPort = 4430
 
-// An issuer is an ACME server for one test: Pebble, which Let's Encrypt develops for
+// An acmeServer is an ACME server for one test: Pebble, which Let's Encrypt develops for
 // tests. It connects to the domains at the addresses that the DNS server of the test
 // returns.
-type issuer struct {
+type acmeServer struct {
 	directory string         // its URL
 	roots     string         // file with the certificate that its TLS certificate is checked against
 	trusted   *x509.CertPool // has the root of the certificates that it issues
@@ -38,16 +38,16 @@ type issuer struct {
 }
 
 // lead sets the address of a domain. Other domains have none.
-func (i *issuer) lead(domain, address string) { i.addresses.Store(domain, net.ParseIP(address)) }
+func (s *acmeServer) lead(domain, address string) { s.addresses.Store(domain, net.ParseIP(address)) }
 
 // settings returns the settings for a server that gets its certificate from this
 // issuer.
-func (i *issuer) settings(domain string) string {
-	return fmt.Sprintf("domains = [%q]\nacme_directory = %q\nacme_roots = %q\n", domain, i.directory, i.roots)
+func (s *acmeServer) settings(domain string) string {
+	return fmt.Sprintf("domains = [%q]\nacme_directory = %q\nacme_roots = %q\n", domain, s.directory, s.roots)
 }
 
-// newIssuer starts an issuer whose certificates are valid for the given time.
-func newIssuer(t *testing.T, lasts time.Duration) *issuer {
+// newACMEServer starts an issuer whose certificates are valid for the given time.
+func newACMEServer(t *testing.T, lasts time.Duration) *acmeServer {
 	t.Helper()
 	for name, value := range map[string]string{
 		"PEBBLE_VA_NOSLEEP": "1", // Otherwise it waits some seconds before each check.
@@ -55,7 +55,7 @@ func newIssuer(t *testing.T, lasts time.Duration) *issuer {
 	} {
 		must(t, os.Setenv(name, value))
 	}
-	i := &issuer{trusted: x509.NewCertPool()}
+	i := &acmeServer{trusted: x509.NewCertPool()}
 	silent := log.New(io.Discard, "", 0)
 	store := db.NewMemoryStore()
 	authority := ca.New(silent, store, "", "ecdsa", 0, 1, map[string]ca.Profile{"default": {ValidityPeriod: uint64(lasts / time.Second)}})
@@ -69,14 +69,14 @@ func newIssuer(t *testing.T, lasts time.Duration) *issuer {
 }
 
 // resolver starts the DNS server and returns its address.
-func (i *issuer) resolver(t *testing.T) string {
+func (s *acmeServer) resolver(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	server := &dns.Server{Listener: l, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, asked *dns.Msg) {
 		answer := new(dns.Msg).SetReply(asked)
 		for _, q := range asked.Question {
-			if ip, ok := i.addresses.Load(strings.TrimSuffix(q.Name, ".")); ok && q.Qtype == dns.TypeA {
+			if ip, ok := s.addresses.Load(strings.TrimSuffix(q.Name, ".")); ok && q.Qtype == dns.TypeA {
 				answer.Answer = append(answer.Answer, &dns.A{Hdr: dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET}, A: ip.(net.IP)})
 			}
 		}

@@ -40,7 +40,7 @@ func runIn(t *testing.T, env []string, program string, args ...string) string {
 }
 
 // The cases are in npm/ai.mjs. Some of them leave endless answers, which must end at the model too.
-func TestTheSDKsForModelsAskAnAssistant(t *testing.T) {
+func TestAIAPI_WorksWithSDKs(t *testing.T) {
 	t.Parallel()
 	_, model, env := withAssistant(t)
 	runIn(t, env, "node", "--test", "--test-reporter=tap", "npm/ai.mjs")
@@ -57,7 +57,7 @@ func TestTheSDKsForModelsAskAnAssistant(t *testing.T) {
 	}
 }
 
-func TestTheGuideToTheAIAPIWorksAsPrinted(t *testing.T) {
+func TestAIAPI_GuideRunsAsPrinted(t *testing.T) {
 	t.Parallel()
 	s, _, env := withAssistant(t)
 	_, _, guide := get(t, s.url("/docs/ai.md"))

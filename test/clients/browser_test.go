@@ -56,10 +56,10 @@ func TestChromium(t *testing.T) {
 	s := start(t, site.URL)
 	mux.Handle("/control/", http.StripPrefix("/control", control(t, s)))
 	list := chromium.open(t)
-	must(t, list.visit(within(t), site.URL+casePage))
+	must(t, list.visit(timeoutContext(t), site.URL+casePage))
 	for _, file := range caseFiles(t) {
 		var names []string
-		must(t, list.evaluate(within(t), fmt.Sprintf("names(%q)", file), &names))
+		must(t, list.evaluate(timeoutContext(t), fmt.Sprintf("names(%q)", file), &names))
 		if len(names) == 0 {
 			t.Errorf("%s has no case", file)
 		}
@@ -67,7 +67,7 @@ func TestChromium(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				p := chromium.open(t)
-				must(t, p.visit(within(t), site.URL+casePage))
+				must(t, p.visit(timeoutContext(t), site.URL+casePage))
 				ctx, cancel := context.WithTimeout(t.Context(), caseTimeout)
 				defer cancel()
 				if err := p.evaluate(ctx, fmt.Sprintf("run(%q, %q)", file, name), nil); err != nil {
@@ -80,7 +80,7 @@ func TestChromium(t *testing.T) {
 
 // The server accepts web pages by their origin, over WebSocket and HTTP. A browser does
 // not tell a refused page the reason, but its console shows it.
-func TestAPageOfAnotherOriginIsShutOut(t *testing.T) {
+func TestChromium_RejectsForeignOrigin(t *testing.T) {
 	t.Parallel()
 	known, _ := serveCases(t)
 	unknown, _ := serveCases(t)
@@ -94,9 +94,9 @@ func TestAPageOfAnotherOriginIsShutOut(t *testing.T) {
 		{unknown, "error TypeError", "403"},
 	} {
 		p := chromium.open(t)
-		must(t, p.visit(within(t), c.site.URL+casePage))
+		must(t, p.visit(timeoutContext(t), c.site.URL+casePage))
 		var got string
-		must(t, p.evaluate(within(t), fmt.Sprintf(`Promise.all([
+		must(t, p.evaluate(timeoutContext(t), fmt.Sprintf(`Promise.all([
 			new Promise((end) => {
 				const socket = new WebSocket(%q);
 				socket.onopen = () => end('open');

@@ -23,8 +23,8 @@ import (
 	"kith/gateway/certs"
 )
 
-// secured prepares a server with TLS. It is not started yet.
-func secured(t *testing.T, settings string) (s *server, host string) {
+// newTLSServer prepares a server with TLS. It is not started yet.
+func newTLSServer(t *testing.T, settings string) (s *server, host string) {
 	t.Helper()
 	s, err := newServer(t.TempDir())
 	must(t, err)
@@ -67,17 +67,17 @@ func (c certificate) settings() string {
 	return fmt.Sprintf("cert = %q\nkey = %q\n", filepath.Join(string(c), "cert.pem"), filepath.Join(string(c), "key.pem"))
 }
 
-// seen returns the certificate that a browser gets when it requests a name from a host.
+// peerCertificate returns the certificate that a browser gets when it requests a name from a host.
 // It also calls a method and opens a WebSocket there. If trusted is nil, it accepts any
 // certificate.
-func seen(host, name string, trusted *x509.CertPool) (*x509.Certificate, error) {
+func peerCertificate(host, name string, trusted *x509.CertPool) (*x509.Certificate, error) {
 	config := &tls.Config{RootCAs: trusted, InsecureSkipVerify: trusted == nil}
 	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(host, strconv.Itoa(proofPort)))
 	}
 	pages := &http.Transport{DialContext: dial, TLSClientConfig: config}
 	defer pages.CloseIdleConnections()
-	resp, err := (&http.Client{Transport: pages, Timeout: patience}).Get("https://" + name + "/v1/")
+	resp, err := (&http.Client{Transport: pages, Timeout: waitTimeout}).Get("https://" + name + "/v1/")
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func seen(host, name string, trusted *x509.CertPool) (*x509.Certificate, error) 
 func until(t *testing.T, try func() error) {
 	t.Helper()
 	err := errors.New("it was not tried")
-	for end := time.Now().Add(patience); time.Now().Before(end) && err != nil; time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(waitTimeout); time.Now().Before(end) && err != nil; time.Sleep(50 * time.Millisecond) {
 		err = try()
 	}
 	must(t, err)
@@ -107,25 +107,25 @@ const domain = "chat.example.com"
 
 // A server needs only a domain in its configuration to get a certificate, to keep it
 // after a restart, and to renew it, even if no client connects.
-func TestACertificateComesAndIsRenewedByItself(t *testing.T) {
+func TestACME_IssuesAndRenews(t *testing.T) {
 	t.Parallel()
-	i := newIssuer(t, 30*time.Second)
-	s, host := secured(t, i.settings(domain))
+	i := newACMEServer(t, 30*time.Second)
+	s, host := newTLSServer(t, i.settings(domain))
 	i.lead(domain, host)
 	must(t, s.run())
 	var first *x509.Certificate
 	until(t, func() (err error) {
-		first, err = seen(host, domain, i.trusted)
+		first, err = peerCertificate(host, domain, i.trusted)
 		return err
 	})
 	for _, name := range []string{host, "other.example.com"} { // TLS does not send addresses as names, so the first client sends none.
-		if cert, err := seen(host, name, nil); err != nil || !cert.Equal(first) {
+		if cert, err := peerCertificate(host, name, nil); err != nil || !cert.Equal(first) {
 			t.Errorf("who asks for %q gets %v (%v)", name, cert, err)
 		}
 	}
 	must(t, s.stop())
 	must(t, s.run())
-	if cert, err := seen(host, domain, i.trusted); err != nil || !cert.Equal(first) {
+	if cert, err := peerCertificate(host, domain, i.trusted); err != nil || !cert.Equal(first) {
 		t.Fatalf("after a restart there is %v (%v)", cert, err)
 	}
 	if n := strings.Count(s.log.tail(), "ordering a certificate"); n != 1 {
@@ -137,16 +137,16 @@ func TestACertificateComesAndIsRenewedByItself(t *testing.T) {
 		}
 		return nil
 	})
-	if cert, err := seen(host, domain, i.trusted); err != nil || cert.Equal(first) {
+	if cert, err := peerCertificate(host, domain, i.trusted); err != nil || cert.Equal(first) {
 		t.Errorf("after the renewal there is %v (%v)", cert, err)
 	}
 }
 
 // Most first orders fail because the domain does not lead to the server yet.
-func TestAnOrderThatFailsSaysWhatToDo(t *testing.T) {
+func TestACME_ExplainsFailedOrder(t *testing.T) {
 	t.Parallel()
-	i := newIssuer(t, time.Hour)
-	s, host := secured(t, i.settings(domain))
+	i := newACMEServer(t, time.Hour)
+	s, host := newTLSServer(t, i.settings(domain))
 	i.lead(domain, loopback()) // No server listens there.
 	must(t, s.run())
 	ready := func() string {
@@ -169,7 +169,7 @@ func TestAnOrderThatFailsSaysWhatToDo(t *testing.T) {
 	i.lead(domain, host)
 	must(t, s.cmd.Process.Signal(syscall.SIGHUP)) // The operator has fixed it and does not want to wait.
 	until(t, func() error {
-		_, err := seen(host, domain, i.trusted)
+		_, err := peerCertificate(host, domain, i.trusted)
 		return err
 	})
 	if text := ready(); !strings.Contains(text, `"certificate":"ok"`) {
@@ -178,9 +178,9 @@ func TestAnOrderThatFailsSaysWhatToDo(t *testing.T) {
 }
 
 // The program's own commands find a server with TLS by its configuration.
-func TestCommandsSpeakTLS(t *testing.T) {
+func TestCLI_WorksOverTLS(t *testing.T) {
 	t.Parallel()
-	s, _ := secured(t, newCertificate(t).settings())
+	s, _ := newTLSServer(t, newCertificate(t).settings())
 	must(t, s.run())
 	config, err := s.configure()
 	must(t, err)

@@ -54,10 +54,10 @@ type sharedBrowser struct {
 // open returns a new tab, which shares no storage with others.
 func (s *sharedBrowser) open(t testing.TB) *tab {
 	t.Helper()
-	requireTools(t, chromiumProgram)
+	requirePrograms(t, chromiumProgram)
 	s.once.Do(func() { s.browser, s.err = startBrowser() })
 	must(t, s.err)
-	tab, err := s.browser.open(within(t))
+	tab, err := s.browser.open(timeoutContext(t))
 	must(t, err)
 	t.Cleanup(func() {
 		tab.read(func() {
@@ -66,7 +66,7 @@ func (s *sharedBrowser) open(t testing.TB) *tab {
 			}
 		})
 		// t.Context has already ended when the test cleans up.
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 		defer cancel()
 		must(t, tab.close(ctx))
 	})
@@ -122,7 +122,7 @@ func startBrowser() (b *browser, err error) {
 	b.cmd.Env = append(environment(), "HOME="+b.dir)
 	// All processes of the browser inherit this, so Wait returns after the last one has
 	// ended.
-	b.cmd.Stdout, b.cmd.Stderr, b.cmd.WaitDelay = &b.log, &b.log, patience
+	b.cmd.Stdout, b.cmd.Stderr, b.cmd.WaitDelay = &b.log, &b.log, waitTimeout
 	if err = b.cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", chromiumProgram, err)
 	}
@@ -132,7 +132,7 @@ func startBrowser() (b *browser, err error) {
 
 // stop ends the browser and deletes its files.
 func (b *browser) stop() error {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if err := b.call(ctx, "", "Browser.close", nil, nil); err != nil {
 		return errors.Join(err, b.cmd.Process.Kill(), b.cmd.Wait(), os.RemoveAll(b.dir))

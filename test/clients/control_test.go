@@ -15,26 +15,26 @@ type controller struct {
 	t      testing.TB
 	shared *server
 
-	changing // guards what is below
-	servers  map[string]*server
-	links    map[string]*link
+	condition // guards what is below
+	servers   map[string]*server
+	links     map[string]*proxy
 }
 
 // An order has the fields of all requests, an answer those of all responses.
 type (
-	order struct {
-		Server string   `json:"server"` // "": the shared one
-		Link   string   `json:"link"`
-		Names  []string `json:"names"`
-		Tenant string   `json:"tenant"`
-		User   string   `json:"user"`
-		Device string   `json:"device"`
-		Life   float64  `json:"life"` // of a token, in seconds; 0: an hour
-		How    manner   `json:"how"`
-		On     bool     `json:"on"`
-		Seed   uint64   `json:"seed"`
+	controlRequest struct {
+		Server string    `json:"server"` // "": the shared one
+		Link   string    `json:"link"`
+		Names  []string  `json:"names"`
+		Tenant string    `json:"tenant"`
+		User   string    `json:"user"`
+		Device string    `json:"device"`
+		Life   float64   `json:"life"` // of a token, in seconds; 0: an hour
+		How    closeMode `json:"how"`
+		On     bool      `json:"on"`
+		Seed   uint64    `json:"seed"`
 	}
-	answer struct {
+	controlResponse struct {
 		Server    string   `json:"server,omitempty"`
 		Link      string   `json:"link,omitempty"`
 		WebSocket string   `json:"websocket,omitempty"`
@@ -48,23 +48,23 @@ type (
 // control returns the handler that executes orders.
 func control(t testing.TB, s *server) http.Handler {
 	t.Helper()
-	c := &controller{t: t, shared: s, servers: map[string]*server{}, links: map[string]*link{}}
+	c := &controller{t: t, shared: s, servers: map[string]*server{}, links: map[string]*proxy{}}
 	mux := http.NewServeMux()
-	for name, do := range map[string]func(order) (answer, error){
+	for name, do := range map[string]func(controlRequest) (controlResponse, error){
 		"contract": c.contract, "start": c.start, "restart": c.restart, "users": c.users, "token": c.token,
 		"link": c.link, "cut": c.cut, "breaking": c.breaking, "refuse": c.refuse, "pause": c.pause,
 	} {
-		mux.HandleFunc("POST /"+name, func(w http.ResponseWriter, r *http.Request) { obey(w, r, do) })
+		mux.HandleFunc("POST /"+name, func(w http.ResponseWriter, r *http.Request) { handleControl(w, r, do) })
 	}
 	return mux
 }
 
-func obey(w http.ResponseWriter, r *http.Request, do func(order) (answer, error)) {
-	var o order
+func handleControl(w http.ResponseWriter, r *http.Request, do func(controlRequest) (controlResponse, error)) {
+	var o controlRequest
 	d := json.NewDecoder(r.Body)
 	d.DisallowUnknownFields()
 	err := d.Decode(&o)
-	var a answer
+	var a controlResponse
 	if err == nil {
 		a, err = do(o)
 	}
@@ -78,19 +78,19 @@ func obey(w http.ResponseWriter, r *http.Request, do func(order) (answer, error)
 }
 
 // contract lists the .proto files of the features.
-func (c *controller) contract(order) (answer, error) {
+func (c *controller) contract(controlRequest) (controlResponse, error) {
 	paths, err := filepath.Glob(filepath.Join(repository, "actors/feature/*/*.proto"))
 	if err != nil {
-		return answer{}, err
+		return controlResponse{}, err
 	}
 	if len(paths) == 0 {
-		return answer{}, fmt.Errorf("there is no contract in %s", repository)
+		return controlResponse{}, fmt.Errorf("there is no contract in %s", repository)
 	}
-	var a answer
+	var a controlResponse
 	for _, path := range paths {
 		file, err := filepath.Rel(repository, path)
 		if err != nil {
-			return answer{}, err
+			return controlResponse{}, err
 		}
 		a.Files = append(a.Files, filepath.ToSlash(file))
 	}
@@ -98,37 +98,37 @@ func (c *controller) contract(order) (answer, error) {
 }
 
 // start starts a separate server for a test. It ends after all tests.
-func (c *controller) start(order) (answer, error) {
+func (c *controller) start(controlRequest) (controlResponse, error) {
 	s := start(c.t, c.shared.origins...)
 	var name string
 	c.change(func() {
 		name = fmt.Sprint("server ", len(c.servers))
 		c.servers[name] = s
 	})
-	return answer{Server: name, WebSocket: s.webSocket(s.listen[0]), HTTP: s.url("")}, nil
+	return controlResponse{Server: name, WebSocket: s.webSocket(s.listen[0]), HTTP: s.url("")}, nil
 }
 
 // restart stops a server, with SIGKILL or gracefully, and starts it again. If
 // requested, it deletes the store in between.
-func (c *controller) restart(o order) (answer, error) {
+func (c *controller) restart(o controlRequest) (controlResponse, error) {
 	s, err := c.server(o)
 	if err != nil {
-		return answer{}, err
+		return controlResponse{}, err
 	}
 	end := s.stop
 	if o.How == rst {
 		end = s.kill
 	}
 	if err := end(); err != nil {
-		return answer{}, err
+		return controlResponse{}, err
 	}
 	if o.On {
 		forget(c.t, s)
 	}
-	return answer{}, s.run()
+	return controlResponse{}, s.run()
 }
 
-func (c *controller) server(o order) (s *server, err error) {
+func (c *controller) server(o controlRequest) (s *server, err error) {
 	if o.Server == "" {
 		return c.shared, nil
 	}
@@ -140,58 +140,58 @@ func (c *controller) server(o order) (s *server, err error) {
 }
 
 // users returns new users.
-func (c *controller) users(o order) (answer, error) {
-	var a answer
+func (c *controller) users(o controlRequest) (controlResponse, error) {
+	var a controlResponse
 	for _, p := range c.shared.people(o.Tenant, o.Names...) {
 		a.Users = append(a.Users, p.id)
 	}
 	return a, nil
 }
 
-func (c *controller) token(o order) (answer, error) {
+func (c *controller) token(o controlRequest) (controlResponse, error) {
 	s, err := c.server(o)
 	if err != nil {
-		return answer{}, err
+		return controlResponse{}, err
 	}
 	life := time.Hour
 	if o.Life > 0 {
 		life = time.Duration(o.Life * float64(time.Second))
 	}
-	return answer{Token: s.tokenFor(c.t, o.Tenant, o.User, o.Device, life)}, nil
+	return controlResponse{Token: s.tokenFor(c.t, o.Tenant, o.User, o.Device, life)}, nil
 }
 
 // link opens a link to a server.
-func (c *controller) link(o order) (answer, error) {
+func (c *controller) link(o controlRequest) (controlResponse, error) {
 	s, err := c.server(o)
 	if err != nil {
-		return answer{}, err
+		return controlResponse{}, err
 	}
-	l := linkTo(c.t, s)
+	l := proxyTo(c.t, s)
 	var name string
 	c.change(func() {
 		name = fmt.Sprint("link ", len(c.links))
 		c.links[name] = l
 	})
-	return answer{Link: name, WebSocket: l.webSocket(), HTTP: s.url("")}, nil
+	return controlResponse{Link: name, WebSocket: l.webSocket(), HTTP: s.url("")}, nil
 }
 
-func (c *controller) over(o order, do func(*link)) (answer, error) {
-	var l *link
+func (c *controller) over(o controlRequest, do func(*proxy)) (controlResponse, error) {
+	var l *proxy
 	c.read(func() { l = c.links[o.Link] })
 	if l == nil {
-		return answer{}, fmt.Errorf("there is no link %q", o.Link)
+		return controlResponse{}, fmt.Errorf("there is no link %q", o.Link)
 	}
 	do(l)
-	return answer{}, nil
+	return controlResponse{}, nil
 }
 
-func (c *controller) cut(o order) (answer, error) {
-	return c.over(o, func(l *link) { l.cut(o.How) })
+func (c *controller) cut(o controlRequest) (controlResponse, error) {
+	return c.over(o, func(l *proxy) { l.cut(o.How) })
 }
 
 // breaking starts or stops breaking the connections of a link continuously.
-func (c *controller) breaking(o order) (answer, error) {
-	return c.over(o, func(l *link) {
+func (c *controller) breaking(o controlRequest) (controlResponse, error) {
+	return c.over(o, func(l *proxy) {
 		if o.On {
 			l.breakEvery(breaking(o.Seed))
 		} else {
@@ -200,10 +200,10 @@ func (c *controller) breaking(o order) (answer, error) {
 	})
 }
 
-func (c *controller) refuse(o order) (answer, error) {
-	return c.over(o, func(l *link) { l.refuse(o.On) })
+func (c *controller) refuse(o controlRequest) (controlResponse, error) {
+	return c.over(o, func(l *proxy) { l.refuse(o.On) })
 }
 
-func (c *controller) pause(o order) (answer, error) {
-	return c.over(o, func(l *link) { l.swallow(o.On) })
+func (c *controller) pause(o controlRequest) (controlResponse, error) {
+	return c.over(o, func(l *proxy) { l.swallow(o.On) })
 }

@@ -15,7 +15,7 @@ const (
 
 // Messages that were acknowledged before kill -9 exist afterwards, once and in order.
 // The clients send all others again with the same request ids.
-func TestAcknowledgedMessagesSurviveKill9(t *testing.T) {
+func TestCrash_KeepsAcknowledgedMessages(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	all := s.people(plain, "ann", "bob", "cat")
@@ -27,11 +27,11 @@ func TestAcknowledgedMessagesSurviveKill9(t *testing.T) {
 	}
 	first := ann.say(t, id, "first")
 	for _, d := range devices {
-		d.reaches(logOf(id), first)
+		d.awaitSeq(logOf(id), first)
 	}
 
 	var sent acks
-	ctx := within(t)
+	ctx := timeoutContext(t)
 	var senders sync.WaitGroup
 	for _, d := range devices {
 		senders.Go(func() { d.send(ctx, id, (crashes+1)*perCrash/len(devices), &sent) })
@@ -50,14 +50,14 @@ func TestAcknowledgedMessagesSurviveKill9(t *testing.T) {
 		t.Errorf("history has %d messages, want %d", len(history), want)
 	}
 	for _, d := range devices {
-		d.reaches(logOf(id), last)
+		d.awaitSeq(logOf(id), last)
 		same(t, d.String(), d.messagesOf(id), history)
 		d.alwaysRecovered(logOf(id))
 	}
 }
 
 // A request id is remembered after a crash.
-func TestARetryAfterKill9HasTheFirstAnswer(t *testing.T) {
+func TestCrash_RetryGetsOriginalReply(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	pair := s.people(plain, "ann", "bob")

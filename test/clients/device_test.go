@@ -16,8 +16,8 @@ import (
 // A dialect is the encoding that a device uses.
 type dialect struct {
 	name   string
-	binary bool   // protobuf protocol
-	inside coding // of the data in RPCs and publications
+	binary bool  // protobuf protocol
+	inside codec // of the data in RPCs and publications
 }
 
 var (
@@ -37,37 +37,37 @@ type device struct {
 	dialect dialect
 	client  *centrifuge.Client
 
-	changing  // guards what is below
+	condition // guards what is below
 	channels  map[string]*channel
-	connects  int      // number of successful connects
-	data      string   // of the last connect reply
-	ends      []ending // of all connections, in order
-	lost      error    // why the client has stopped for good
+	connects  int          // number of successful connects
+	data      string       // of the last connect reply
+	ends      []disconnect // of all connections, in order
+	lost      error        // why the client has stopped for good
 	errors    []error
 	messages  int      // signals
-	complaint []string // violations by the server
+	failure   []string // violations by the server
 }
 
-// An ending is why a connection ended.
-type ending struct {
+// An disconnect is why a connection ended.
+type disconnect struct {
 	code   uint32
 	reason string
 }
 
 // A channel is what a device knows about one log.
 type channel struct {
-	last   uint64 // offset of the last publication or, before it, of the subscription
-	epoch  string
-	open   bool
-	events []event
-	raw    []byte  // the last event as it was received
-	stands []stand // each position that the server has reported
-	ended  int     // number of unsubscribes
+	last      uint64 // offset of the last publication or, before it, of the subscription
+	epoch     string
+	open      bool
+	events    []event
+	raw       []byte           // the last event as it was received
+	positions []streamPosition // each position that the server has reported
+	ended     int              // number of unsubscribes
 }
 
-// A stand is the position of a channel that the server reported when the device
+// A streamPosition is the position of a channel that the server reported when the device
 // connected or when the channel was added.
-type stand struct {
+type streamPosition struct {
 	recovering, recovered bool
 	offset                uint64
 	epoch                 string
@@ -76,11 +76,11 @@ type stand struct {
 // maxComplaints is how many violations a failed test shows. The first ones matter most.
 const maxComplaints = 5
 
-// A setting changes the configuration of a client.
-type setting func(*centrifuge.Config)
+// A clientOption changes the configuration of a client.
+type clientOption func(*centrifuge.Config)
 
 // over connects a device with the given URL, usually that of a link.
-func (p *person) over(t testing.TB, url, name string, d dialect, settings ...setting) *device {
+func (p *person) over(t testing.TB, url, name string, d dialect, settings ...clientOption) *device {
 	t.Helper()
 	dev := &device{t: t, owner: p, name: name, dialect: d, channels: map[string]*channel{}}
 	data, err := json.Marshal(object{"model": "Test 1", "os": "none", "app": "kith", "payload": d.inside.name})
@@ -107,7 +107,7 @@ func (p *person) over(t testing.TB, url, name string, d dialect, settings ...set
 }
 
 // device connects a device directly and waits until it is connected.
-func (p *person) device(t testing.TB, name string, d dialect, settings ...setting) *device {
+func (p *person) device(t testing.TB, name string, d dialect, settings ...clientOption) *device {
 	t.Helper()
 	address, _, _ := p.server.address()
 	dev := p.over(t, p.server.webSocket(address), name, d, settings...)
@@ -116,7 +116,7 @@ func (p *person) device(t testing.TB, name string, d dialect, settings ...settin
 }
 
 // by connects a device through a link and waits until it is connected.
-func (p *person) by(t testing.TB, l *link, name string, d dialect, settings ...setting) *device {
+func (p *person) by(t testing.TB, l *proxy, name string, d dialect, settings ...clientOption) *device {
 	t.Helper()
 	dev := p.over(t, l.webSocket(), name, d, settings...)
 	dev.connected(1)
@@ -127,7 +127,7 @@ func (p *person) by(t testing.TB, l *link, name string, d dialect, settings ...s
 func (d *device) finish() {
 	d.client.Close()
 	d.read(func() {
-		for i, c := range d.complaint {
+		for i, c := range d.failure {
 			if i < maxComplaints {
 				d.t.Errorf("%s: %s", d, c)
 			}
@@ -146,7 +146,7 @@ func (d *device) String() string {
 func (d *device) summary() string {
 	var b strings.Builder
 	for name, c := range d.channels {
-		fmt.Fprintf(&b, "  %s: at %d, %d events, open %v, ended %d, stands %v\n", name, c.last, len(c.events), c.open, c.ended, c.stands)
+		fmt.Fprintf(&b, "  %s: at %d, %d events, open %v, ended %d, stands %v\n", name, c.last, len(c.events), c.open, c.ended, c.positions)
 	}
 	return b.String()
 }
@@ -162,13 +162,13 @@ func (d *device) listen() {
 	d.client.OnConnecting(func(e centrifuge.ConnectingEvent) {
 		d.change(func() {
 			if e.Reason != "connect called" {
-				d.ends = append(d.ends, ending{e.Code, e.Reason})
+				d.ends = append(d.ends, disconnect{e.Code, e.Reason})
 			}
 		})
 	})
 	d.client.OnDisconnected(func(e centrifuge.DisconnectedEvent) {
 		d.change(func() {
-			d.ends = append(d.ends, ending{e.Code, e.Reason})
+			d.ends = append(d.ends, disconnect{e.Code, e.Reason})
 			d.lost = fmt.Errorf("disconnected with %d: %s", e.Code, e.Reason)
 		})
 	})
@@ -184,18 +184,18 @@ func (d *device) listen() {
 			}
 		})
 	})
-	d.client.OnPublication(func(e centrifuge.ServerPublicationEvent) { d.change(func() { d.heard(e) }) })
+	d.client.OnPublication(func(e centrifuge.ServerPublicationEvent) { d.change(func() { d.onPublication(e) }) })
 }
 
-// complain records a violation by the server. The caller holds mu.
-func (d *device) complain(format string, args ...any) {
-	d.complaint = append(d.complaint, fmt.Sprintf(format, args...))
+// recordFailure records a violation by the server. The caller holds mu.
+func (d *device) recordFailure(format string, args ...any) {
+	d.failure = append(d.failure, fmt.Sprintf(format, args...))
 }
 
 // subscribed records the position of a channel. The caller holds mu.
 func (d *device) subscribed(e centrifuge.ServerSubscribedEvent) {
 	if !e.Recoverable || !e.Positioned || e.StreamPosition == nil || e.StreamPosition.Epoch == "" {
-		d.complain("%s is not recoverable: %+v", e.Channel, e)
+		d.recordFailure("%s is not recoverable: %+v", e.Channel, e)
 		return
 	}
 	at := *e.StreamPosition
@@ -205,22 +205,22 @@ func (d *device) subscribed(e centrifuge.ServerSubscribedEvent) {
 		d.channels[e.Channel] = c
 	}
 	if e.Recovered && (at.Offset != c.last || at.Epoch != c.epoch) {
-		d.complain("%s was recovered at %+v, but the client was at %d of %s", e.Channel, at, c.last, c.epoch)
+		d.recordFailure("%s was recovered at %+v, but the client was at %d of %s", e.Channel, at, c.last, c.epoch)
 	}
 	c.last, c.epoch, c.open = at.Offset, at.Epoch, true
-	c.stands = append(c.stands, stand{e.WasRecovering, e.Recovered, at.Offset, at.Epoch})
+	c.positions = append(c.positions, streamPosition{e.WasRecovering, e.Recovered, at.Offset, at.Epoch})
 }
 
-// heard checks and stores a publication. The caller holds mu.
-func (d *device) heard(p centrifuge.ServerPublicationEvent) {
+// onPublication checks and stores a publication. The caller holds mu.
+func (d *device) onPublication(p centrifuge.ServerPublicationEvent) {
 	c := d.channels[p.Channel]
 	if c == nil || !c.open {
-		d.complain("%s has a publication at %d and was not subscribed to", p.Channel, p.Offset)
+		d.recordFailure("%s has a publication at %d and was not subscribed to", p.Channel, p.Offset)
 		return
 	}
 	o, err := d.dialect.inside.decodeEvent(p.Data)
 	if err != nil {
-		d.complain("%s at %d: %v", p.Channel, p.Offset, err)
+		d.recordFailure("%s at %d: %v", p.Channel, p.Offset, err)
 		return
 	}
 	e := o.event(d.t)
@@ -228,14 +228,14 @@ func (d *device) heard(p centrifuge.ServerPublicationEvent) {
 	if e.Type == "Hole" {
 		from = e.Body.number(d.t, "from")
 		if through := e.Body.number(d.t, "through"); through != e.Seq || through < from {
-			d.complain("%s has a hole that makes no sense at %d: %v", p.Channel, p.Offset, e)
+			d.recordFailure("%s has a hole that makes no sense at %d: %v", p.Channel, p.Offset, e)
 		}
 	}
 	if e.Seq != p.Offset {
-		d.complain("%s has event %d at offset %d", p.Channel, e.Seq, p.Offset)
+		d.recordFailure("%s has event %d at offset %d", p.Channel, e.Seq, p.Offset)
 	}
 	if from != c.last+1 {
-		d.complain("%s has event %v after %d", p.Channel, e, c.last)
+		d.recordFailure("%s has event %v after %d", p.Channel, e, c.last)
 	}
 	c.last = p.Offset
 	c.events, c.raw = append(c.events, e), p.Data
@@ -245,11 +245,11 @@ func (d *device) heard(p centrifuge.ServerPublicationEvent) {
 func (d *device) until(want string, is func() bool) {
 	d.t.Helper()
 	var wrong bool
-	switch ok := d.await(func() bool { wrong = len(d.complaint) > 0; return wrong || is() }); {
+	switch ok := d.await(func() bool { wrong = len(d.failure) > 0; return wrong || is() }); {
 	case wrong:
 		d.t.FailNow() // finish reports the reason.
 	case !ok:
-		d.t.Fatalf("%s: not within %v: %s", d, patience, want)
+		d.t.Fatalf("%s: not within %v: %s", d, waitTimeout, want)
 	}
 }
 
@@ -259,7 +259,7 @@ func (d *device) connected(times int) {
 	d.t.Helper()
 	d.until(fmt.Sprintf("connected %d times", times), func() bool {
 		own := d.channels[d.owner.own()]
-		return d.connects >= times && own != nil && len(own.stands) >= times || d.lost != nil
+		return d.connects >= times && own != nil && len(own.positions) >= times || d.lost != nil
 	})
 	d.read(func() {
 		if d.lost != nil {
@@ -288,16 +288,16 @@ func (d *device) endsWith(code uint32) {
 }
 
 // gaveUp waits until the client has stopped for good, and returns why.
-func (d *device) gaveUp() ending {
+func (d *device) gaveUp() disconnect {
 	d.t.Helper()
 	d.until("gave up", func() bool { return d.lost != nil })
-	var last ending
+	var last disconnect
 	d.read(func() { last = d.ends[len(d.ends)-1] })
 	return last
 }
 
-// reaches waits until the device has received a log up to a seq.
-func (d *device) reaches(log string, seq uint64) {
+// awaitSeq waits until the device has received a log up to a seq.
+func (d *device) awaitSeq(log string, seq uint64) {
 	d.t.Helper()
 	d.until(fmt.Sprintf("%s heard up to %d", log, seq), func() bool {
 		c := d.channels[log]
@@ -352,11 +352,11 @@ func (d *device) messagesOf(conversation uint64) []event {
 	return sent
 }
 
-// stands returns all positions that the server has reported for a log.
-func (d *device) stands(log string) (all []stand) {
+// positions returns all positions that the server has reported for a log.
+func (d *device) positions(log string) (all []streamPosition) {
 	d.read(func() {
 		if c := d.channels[log]; c != nil {
-			all = append(all, c.stands...)
+			all = append(all, c.positions...)
 		}
 	})
 	return all
@@ -365,7 +365,7 @@ func (d *device) stands(log string) (all []stand) {
 // alwaysRecovered fails the test if a log was ever not recovered.
 func (d *device) alwaysRecovered(log string) {
 	d.t.Helper()
-	for i, s := range d.stands(log) {
+	for i, s := range d.positions(log) {
 		if i > 0 && !(s.recovering && s.recovered) {
 			d.t.Errorf("%s: after cut %d, %s was not recovered: %+v", d, i, log, s)
 		}
@@ -373,12 +373,12 @@ func (d *device) alwaysRecovered(log string) {
 }
 
 // standing returns stands after the server has reported the given number of positions.
-func (d *device) standing(log string, times int) []stand {
+func (d *device) standing(log string, times int) []streamPosition {
 	d.t.Helper()
 	d.until(fmt.Sprintf("%s stands for the %dth time", log, times), func() bool {
-		return d.channels[log] != nil && len(d.channels[log].stands) >= times
+		return d.channels[log] != nil && len(d.channels[log].positions) >= times
 	})
-	return d.stands(log)
+	return d.positions(log)
 }
 
 // isOpen reports whether the device is subscribed to a log.
@@ -445,7 +445,7 @@ func (d *device) rpc(ctx context.Context, method string, data []byte) (centrifug
 // ask is call for calls that must succeed.
 func (d *device) ask(method string, req object) object {
 	d.t.Helper()
-	reply, err := d.call(within(d.t), method, req)
+	reply, err := d.call(timeoutContext(d.t), method, req)
 	if err != nil {
 		d.t.Fatalf("%s: %s %v: %v", d, method, req, err)
 	}
@@ -458,9 +458,9 @@ func (d *device) say(conversation uint64, words string) uint64 {
 	return d.ask("Messages.Send", object{"conversation_id": conversation, "content": text(words)}).number(d.t, "seq")
 }
 
-// insist repeats a call until there is an answer, even over several connections. It
+// sendWithRetry repeats a call until there is an answer, even over several connections. It
 // uses the same request id each time, as clients should.
-func (d *device) insist(ctx context.Context, method string, req object) (object, error) {
+func (d *device) sendWithRetry(ctx context.Context, method string, req object) (object, error) {
 	for {
 		before := d.times()
 		reply, err := d.call(ctx, method, req)

@@ -11,17 +11,17 @@ import (
 
 // `kith examples` prints lines for copying into a shell. This test runs every
 // printed curl line and every client, in the order of the page.
-func TestThePrintedLinesWorkAsPrinted(t *testing.T) {
+func TestExamples_RunAsPrinted(t *testing.T) {
 	t.Parallel()
-	requireTools(t, "curl")
+	requirePrograms(t, "curl")
 	requireNode(t)
 	curls := 0
-	var clients []*printed
+	var clients []*commandOutput
 	for _, command := range examples(t) {
 		if strings.HasPrefix(command, "node ") {
 			// A new user would continue when the client says that it is connected.
 			c := runShell(t, command)
-			c.says("connected")
+			c.awaitText("connected")
 			clients = append(clients, c)
 			continue
 		}
@@ -34,16 +34,16 @@ func TestThePrintedLinesWorkAsPrinted(t *testing.T) {
 	if curls < 2 || len(clients) != 1 {
 		t.Fatalf("the page has %d curl lines and %d clients, want two at least and one", curls, len(clients))
 	}
-	clients[0].says("MessageSent")
-	clients[0].says("seq:") // The client is connected and shows the reply.
+	clients[0].awaitText("MessageSent")
+	clients[0].awaitText("seq:") // The client is connected and shows the reply.
 }
 
 // examples returns the commands that `kith examples` prints.
 func examples(t *testing.T) []string {
 	t.Helper()
-	server := everybody.node(t)
+	server := defaultServer.node(t)
 	_, addr, _ := strings.Cut(server.ready.HTTP, "://")
-	cmd := exec.CommandContext(within(t), program, "examples", "--config", filepath.Join(server.dir, "kith.toml"), "--tenant", plain, "--addr", addr)
+	cmd := exec.CommandContext(timeoutContext(t), program, "examples", "--config", filepath.Join(server.dir, "kith.toml"), "--tenant", plain, "--addr", addr)
 	cmd.Env = environment()
 	page, err := cmd.CombinedOutput()
 	if err != nil {
@@ -77,17 +77,17 @@ func shell(command string) *exec.Cmd {
 	return cmd
 }
 
-// A printed is what a running command has printed.
-type printed struct {
+// A commandOutput is what a running command has printed.
+type commandOutput struct {
 	t testing.TB
-	changing
+	condition
 	text []byte
 }
 
 // runShell runs a command until the test ends.
-func runShell(t testing.TB, command string) *printed {
+func runShell(t testing.TB, command string) *commandOutput {
 	t.Helper()
-	p := &printed{t: t}
+	p := &commandOutput{t: t}
 	cmd := shell(command)
 	cmd.Stdout, cmd.Stderr = p, p
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // The command ends with all processes that it has started.
@@ -99,15 +99,15 @@ func runShell(t testing.TB, command string) *printed {
 	return p
 }
 
-func (p *printed) Write(b []byte) (int, error) {
-	p.change(func() { p.text = append(p.text, b...) })
+func (o *commandOutput) Write(b []byte) (int, error) {
+	o.change(func() { o.text = append(o.text, b...) })
 	return len(b), nil
 }
 
-// says waits until the command has printed words.
-func (p *printed) says(words string) {
-	p.t.Helper()
-	if !p.await(func() bool { return bytes.Contains(p.text, []byte(words)) }) {
-		p.t.Fatalf("%q was not printed within %v, but this:\n%s", words, patience, p.text)
+// awaitText waits until the command has printed words.
+func (o *commandOutput) awaitText(words string) {
+	o.t.Helper()
+	if !o.await(func() bool { return bytes.Contains(o.text, []byte(words)) }) {
+		o.t.Fatalf("%q was not printed within %v, but this:\n%s", words, waitTimeout, o.text)
 	}
 }

@@ -28,7 +28,7 @@ const chatLog = `[09:00] <guzu> good morning
 
 // People join, leave, return and write over their own sockets. The history must then
 // equal the file.
-func TestAFeedIsReadBackAsItWas(t *testing.T) {
+func TestFeed_HistoryMatchesLog(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	log := filepath.Join(t.TempDir(), "day.txt")
@@ -45,12 +45,12 @@ func TestAFeedIsReadBackAsItWas(t *testing.T) {
 }
 
 // Without a server, the command ends with an error that says so.
-func TestAFeedWithoutAServerFails(t *testing.T) {
+func TestFeed_FailsWithoutServer(t *testing.T) {
 	t.Parallel()
 	log := filepath.Join(t.TempDir(), "day.txt")
 	must(t, os.WriteFile(log, []byte(chatLog), 0o600))
 	for _, url := range []string{"ws://127.0.0.1:1/connection/websocket", "127.0.0.1:8000", ""} {
-		cmd := exec.CommandContext(within(t), program, "feed", log, "--data-dir", t.TempDir(), "--url", url)
+		cmd := exec.CommandContext(timeoutContext(t), program, "feed", log, "--data-dir", t.TempDir(), "--url", url)
 		cmd.Env = environment()
 		if out, err := cmd.CombinedOutput(); err == nil || !bytes.HasPrefix(out, []byte("kith:")) {
 			t.Errorf("with %q it ended with %v and said %q", url, err, out)
@@ -61,7 +61,7 @@ func TestAFeedWithoutAServerFails(t *testing.T) {
 func feed(t *testing.T, s *server, websocket, log string, more ...string) string {
 	t.Helper()
 	args := append([]string{"feed", log, "--config", filepath.Join(s.dir, "kith.toml"), "--data-dir", s.data(), "--tenant", "plain", "--url", websocket}, more...)
-	cmd := exec.CommandContext(within(t), program, args...)
+	cmd := exec.CommandContext(timeoutContext(t), program, args...)
 	cmd.Env = environment()
 	out, err := cmd.CombinedOutput()
 	if err != nil {

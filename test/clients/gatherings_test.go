@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// An outing is a gathering in a public tribe. Its first date is a day before the clocks of Berlin are next put forward.
-type outing struct {
+// An testMeetup is a gathering in a public tribe. Its first date is a day before the clocks of Berlin are next put forward.
+type testMeetup struct {
 	tribe, seq uint64
 	first      time.Time
 }
@@ -25,9 +25,9 @@ const (
 	outingWords = "Bring a mug.\nEND:VEVENT\nПриходите пораньше, у нас будет чай, пироги и разговоры о приливах 🛶"
 )
 
-func newOuting(t *testing.T, organiser *person, more object, members ...*person) outing {
+func newTestMeetup(t *testing.T, organiser *person, more object, members ...*person) testMeetup {
 	lastOfMarch := time.Date(time.Now().Year()+1, time.March, 31, 10, 0, 0, 0, time.UTC)
-	o := outing{first: lastOfMarch.AddDate(0, 0, -int(lastOfMarch.Weekday())-1)}
+	o := testMeetup{first: lastOfMarch.AddDate(0, 0, -int(lastOfMarch.Weekday())-1)}
 	o.tribe = organiser.post(t, "Tribes.Create", object{"request_id": "tribe", "name": organiser.id, "visibility": "PUBLIC"}).number(t, "conversation_id")
 	together(members, func(p *person) {
 		if _, err := p.try(t, "Groups.Join", object{"conversation_id": o.tribe}); err != nil {
@@ -40,8 +40,8 @@ func newOuting(t *testing.T, organiser *person, more object, members ...*person)
 	return o
 }
 
-func (o outing) with(req object) object {
-	req["conversation_id"], req["seq"] = o.tribe, o.seq
+func (m testMeetup) with(req object) object {
+	req["conversation_id"], req["seq"] = m.tribe, m.seq
 	return req
 }
 
@@ -59,7 +59,7 @@ func together(people []*person, do func(*person)) {
 	all.Wait()
 }
 
-func TestAThousandAtOnceGetEachSeatAndEachPlaceOnce(t *testing.T) {
+func TestMeetups_ConcurrentAnswersGetUniqueSeats(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	names := make([]string, 1001)
@@ -67,7 +67,7 @@ func TestAThousandAtOnceGetEachSeatAndEachPlaceOnce(t *testing.T) {
 		names[i] = fmt.Sprint("p", i)
 	}
 	people := s.people("plain", names...)
-	o := newOuting(t, people[0], object{"seats": 100}, people[1:]...)
+	o := newTestMeetup(t, people[0], object{"seats": 100}, people[1:]...)
 
 	var mu sync.Mutex
 	var seated []*person
@@ -107,14 +107,14 @@ func TestAThousandAtOnceGetEachSeatAndEachPlaceOnce(t *testing.T) {
 	}
 }
 
-func TestCalendarProgramsReadWhatSomebodyGoesTo(t *testing.T) {
+func TestCalendar_WorksWithCalendarPrograms(t *testing.T) {
 	t.Parallel()
 	requireNode(t)
-	requireTools(t, "khal")
-	s := everybody.node(t)
+	requirePrograms(t, "khal")
+	s := defaultServer.node(t)
 	people := s.people("plain", "ann", "bob", "cat")
 	ann, bob, cat := people[0], people[1], people[2]
-	o := newOuting(t, ann, object{"seats": 1, "repetition": object{"every": "DAY", "times": 4}}, bob, cat)
+	o := newTestMeetup(t, ann, object{"seats": 1, "repetition": object{"every": "DAY", "times": 4}}, bob, cat)
 	cat.post(t, "Gatherings.Answer", o.with(object{"date": 2, "state": "GOING"}))
 	for date := 1; date <= 3; date++ {
 		bob.post(t, "Gatherings.Answer", o.with(object{"date": date, "state": "GOING"}))
@@ -185,11 +185,11 @@ func output(t *testing.T, cmd *exec.Cmd) string {
 	return string(out)
 }
 
-func TestACalendarIsASecretAndCannotBeAskedForAllTheTime(t *testing.T) {
+func TestCalendar_IsSecretAndRateLimited(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	ann := s.people("plain", "ann")[0]
-	o := newOuting(t, ann, object{})
+	o := newTestMeetup(t, ann, object{})
 	open := func() string {
 		until(t, func() error { // She hears a moment later that she is in the tribe.
 			_, err := ann.try(t, "Calendars.Open", object{"tribe_id": o.tribe})

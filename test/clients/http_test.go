@@ -15,7 +15,7 @@ const maxBody = 4 << 20
 
 // httpClient is the HTTP client of the tests. It keeps no idle connections, for which a
 // stopping server would wait.
-var httpClient = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 8}, Timeout: patience}
+var httpClient = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 8}, Timeout: waitTimeout}
 
 // A refusal is an error response, from WebSocket or HTTP.
 type refusal struct {
@@ -31,7 +31,7 @@ func (r *refusal) Error() string {
 }
 
 // post calls a method over HTTP.
-func (s *server) post(token, method string, req object, c coding) (object, error) {
+func (s *server) post(token, method string, req object, c codec) (object, error) {
 	body, err := c.encode(method, req)
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func (s *server) post(token, method string, req object, c coding) (object, error
 }
 
 // postBytes is post with an arbitrary body and additional headers.
-func (s *server) postBytes(token, method string, body []byte, c coding, header http.Header) (object, error) {
+func (s *server) postBytes(token, method string, body []byte, c codec, header http.Header) (object, error) {
 	r, err := http.NewRequest(http.MethodPost, s.url("/v1/"+method), bytes.NewReader(body))
 	if err != nil {
 		return nil, err

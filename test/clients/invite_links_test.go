@@ -9,7 +9,7 @@ import (
 )
 
 // A Step that asks another entity runs again, so no join can count on a seat that it has seen before its question.
-func TestAThousandAtOnceGetOnlyTheLastSeatOfALink(t *testing.T) {
+func TestInviteLink_ConcurrentJoinsRespectLimit(t *testing.T) {
 	t.Parallel()
 	s := start(t) // They take all its connections.
 	names := []string{"owner"}

@@ -15,7 +15,7 @@ const reportKeys = "sent acked delivered lost duplicated reordered rate ack_p50_
 
 // Each load starts its own server, measures it, reads the history back and deletes all
 // of its files.
-func TestALoadMeasuresAServerThatItStarts(t *testing.T) {
+func TestLoad_MeasuresSpawnedServer(t *testing.T) {
 	t.Parallel()
 	talking := strings.Fields("rate ack_p99_ms e2e_p99_ms server_cpu_us_per_message server_rss_bytes fsyncs")
 	for _, c := range []struct {
@@ -31,7 +31,7 @@ func TestALoadMeasuresAServerThatItStarts(t *testing.T) {
 		dir := t.TempDir()
 		args := append(append([]string{"load"}, strings.Fields(c.args)...), "--spawn", "--dir", dir, "--json", "-")
 		var said bytes.Buffer
-		cmd := exec.CommandContext(within(t), program, args...)
+		cmd := exec.CommandContext(timeoutContext(t), program, args...)
 		cmd.Env, cmd.Stderr = environment(), &said
 		out, err := cmd.Output()
 		if err != nil {
@@ -60,11 +60,11 @@ func TestALoadMeasuresAServerThatItStarts(t *testing.T) {
 }
 
 // For a server that is already running, a load takes its tokens from the data folder.
-func TestALoadMeasuresARunningServer(t *testing.T) {
+func TestLoad_MeasuresRunningServer(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	websocket, _, internal := s.address()
-	cmd := exec.CommandContext(within(t), program, "load", "direct", "--users", "10", "--duration", "1s", "--warmup", "0s",
+	cmd := exec.CommandContext(timeoutContext(t), program, "load", "direct", "--users", "10", "--duration", "1s", "--warmup", "0s",
 		"--addr", websocket, "--internal", internal, "--data-dir", s.data(), "--config", filepath.Join(s.dir, "kith.toml"), "--tenant", plain)
 	cmd.Env = environment()
 	out, err := cmd.CombinedOutput()
@@ -74,7 +74,7 @@ func TestALoadMeasuresARunningServer(t *testing.T) {
 }
 
 // An impossible load ends with an error that says why.
-func TestALoadThatCannotBeSaysWhy(t *testing.T) {
+func TestLoad_ExplainsInvalidPlan(t *testing.T) {
 	t.Parallel()
 	for args, says := range map[string]string{
 		"direct --addr 127.0.0.1:1":            "connect",
@@ -86,7 +86,7 @@ func TestALoadThatCannotBeSaysWhy(t *testing.T) {
 		"nearby --cities 51":                   "--cities",
 		"direct --spawn --dir /nowhere/at/all": "folder",
 	} {
-		cmd := exec.CommandContext(within(t), program, append([]string{"load"}, strings.Fields(args)...)...)
+		cmd := exec.CommandContext(timeoutContext(t), program, append([]string{"load"}, strings.Fields(args)...)...)
 		cmd.Env, cmd.Dir = environment(), t.TempDir()
 		out, err := cmd.CombinedOutput()
 		if err == nil || !bytes.Contains(out, []byte("kith: ")) || !bytes.Contains(out, []byte(says)) {

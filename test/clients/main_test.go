@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// patience is how long a test waits for something that should happen. It is long,
+	// waitTimeout is how long a test waits for something that should happen. It is long,
 	// because a dozen tests run at the same time on two busy cores. Only a failing test
 	// waits that long.
-	patience = 40 * time.Second
+	waitTimeout = 40 * time.Second
 	// repository is the path of module kith, relative to this folder.
 	repository = "../.."
 )
@@ -47,7 +47,7 @@ func run(m *testing.M) (code int, err error) {
 		return 1, err
 	}
 	code = m.Run()
-	return code, errors.Join(everybody.stop(), chromium.stop())
+	return code, errors.Join(defaultServer.stop(), chromium.stop())
 }
 
 // build builds the server, unless SERVER_BINARY names an existing one, for example one
@@ -73,21 +73,21 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// within returns a context that ends after patience.
-func within(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+// timeoutContext returns a context that ends after patience.
+func timeoutContext(t testing.TB) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// A changing guards state that tests wait for. The zero value is ready.
-type changing struct {
+// A condition guards state that tests wait for. The zero value is ready.
+type condition struct {
 	mu  sync.Mutex // guards what is below, and the state
 	now chan struct{}
 }
 
 // change changes the state and wakes the waiting tests.
-func (c *changing) change(alter func()) {
+func (c *condition) change(alter func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	alter()
@@ -98,8 +98,8 @@ func (c *changing) change(alter func()) {
 }
 
 // await waits until is returns true. It returns false after patience.
-func (c *changing) await(is func() bool) bool {
-	deadline := time.NewTimer(patience)
+func (c *condition) await(is func() bool) bool {
+	deadline := time.NewTimer(waitTimeout)
 	defer deadline.Stop()
 	for {
 		c.mu.Lock()
@@ -121,7 +121,7 @@ func (c *changing) await(is func() bool) bool {
 }
 
 // read calls look with the state locked.
-func (c *changing) read(look func()) {
+func (c *condition) read(look func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	look()

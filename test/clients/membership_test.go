@@ -19,20 +19,20 @@ func isAbout(kind string, who *person) func(event) bool {
 	return func(e event) bool { return e.Type == kind && e.Body["user_id"] == who.id }
 }
 
-func TestWhoLeftAndReturnedHasAHoleBetween(t *testing.T) {
+func TestMembership_RejoinLeavesHole(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	for _, d := range dialects {
 		t.Run(d.name, func(t *testing.T) {
 			pair := s.people(plain, "ann", "bob")
 			ann, bob := pair[0], pair[1]
 			id := ann.group(t, object{"history_hidden": true}, bob)
 			log := logOf(id)
-			l := linkTo(t, s)
+			l := proxyTo(t, s)
 			there, away := bob.device(t, "there", d), bob.by(t, l, "away", d)
 			both := ann.say(t, id, "both")
-			there.reaches(log, both)
-			away.reaches(log, both)
+			there.awaitSeq(log, both)
+			away.awaitSeq(log, both)
 			l.refuse(true)
 			l.cut(rst)
 
@@ -46,9 +46,9 @@ func TestWhoLeftAndReturnedHasAHoleBetween(t *testing.T) {
 			bob.post(t, "Groups.Join", object{"conversation_id": id})
 			last := ann.say(t, id, "together")
 
-			there.reaches(log, last)
+			there.awaitSeq(log, last)
 			l.refuse(false)
-			away.reaches(log, last)
+			away.awaitSeq(log, last)
 			events := away.log(log)
 			holes := 0
 			for _, e := range events {
@@ -75,9 +75,9 @@ func TestWhoLeftAndReturnedHasAHoleBetween(t *testing.T) {
 	}
 }
 
-func TestNewMembersSeeWhatWasBeforeThemOrNot(t *testing.T) {
+func TestMembership_HistoryVisibilityForNewMembers(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	for _, hidden := range []bool{false, true} {
 		t.Run(fmt.Sprintf("hidden %v", hidden), func(t *testing.T) {
 			pair := s.people(plain, "ann", "bob")
@@ -88,7 +88,7 @@ func TestNewMembersSeeWhatWasBeforeThemOrNot(t *testing.T) {
 			before := ann.say(t, id, "before")
 			bob.post(t, "Groups.Join", object{"conversation_id": id})
 			joined := his.hears(log, "that bob joined", isAbout("MemberJoined", bob)).Seq
-			his.reaches(log, ann.say(t, id, "after"))
+			his.awaitSeq(log, ann.say(t, id, "after"))
 			if first := his.log(log)[0]; first.Seq != joined {
 				t.Errorf("the first that bob hears is %v, want the joining at %d", first, joined)
 			}
@@ -118,19 +118,19 @@ func TestNewMembersSeeWhatWasBeforeThemOrNot(t *testing.T) {
 
 // While others write as fast as they can, a member is removed. The last event that each
 // of their devices receives, and the last one in their history, must be the removal.
-func TestTheRemovedHearTheirRemovalLast(t *testing.T) {
+func TestMembership_RemovalIsLastEvent(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	all := s.people(plain, "ann", "bob", "cat")
 	ann, bob, cat := all[0], all[1], all[2]
 	id := ann.group(t, nil, bob, cat)
 	log := logOf(id)
-	l := linkTo(t, s)
+	l := proxyTo(t, s)
 	his := []*device{bob.device(t, "json", speaksJSON), bob.device(t, "proto", speaksProto), bob.by(t, l, "away", speaksProto)}
 	writer := cat.device(t, "phone", speaksProto)
 	start := ann.say(t, id, "start")
 	for _, dev := range his {
-		dev.reaches(log, start)
+		dev.awaitSeq(log, start)
 	}
 	l.refuse(true)
 	l.cut(rst)
@@ -139,7 +139,7 @@ func TestTheRemovedHearTheirRemovalLast(t *testing.T) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		writer.send(within(t), id, 400, &sent)
+		writer.send(timeoutContext(t), id, 400, &sent)
 	}()
 	sent.reach(t, 100)
 	ann.post(t, "Groups.Remove", object{"conversation_id": id, "user_id": bob.id})
@@ -147,7 +147,7 @@ func TestTheRemovedHearTheirRemovalLast(t *testing.T) {
 	l.refuse(false)
 
 	removed := writer.hears(log, "the removal", isAbout("MemberRemoved", bob)).Seq
-	writer.reaches(log, ann.say(t, id, "end"))
+	writer.awaitSeq(log, ann.say(t, id, "end"))
 	for _, dev := range his {
 		dev.hears(log, "the removal", isAbout("MemberRemoved", bob))
 		dev.closed(log)

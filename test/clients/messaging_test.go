@@ -10,14 +10,14 @@ import (
 	"github.com/centrifugal/centrifuge-go"
 )
 
-func TestADeviceHearsItsOwnLogFromTheStart(t *testing.T) {
+func TestMessaging_DeviceReceivesOwnLog(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	for _, d := range dialects {
 		t.Run(d.name, func(t *testing.T) {
 			ann := s.people(plain, "ann")[0]
 			phone := ann.device(t, "phone", d)
-			stands := phone.stands(ann.own())
+			stands := phone.positions(ann.own())
 			if len(stands) != 1 || stands[0].recovering || stands[0].epoch == "" {
 				t.Errorf("the own log stands at %+v, want one position that was not recovered", stands)
 			}
@@ -34,9 +34,9 @@ func TestADeviceHearsItsOwnLogFromTheStart(t *testing.T) {
 	}
 }
 
-func TestADirectIsHeardByBothPeopleOnAllTheirDevices(t *testing.T) {
+func TestMessaging_DirectReachesAllDevices(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	for _, d := range dialects {
 		t.Run(d.name, func(t *testing.T) {
 			pair := s.people(plain, "ann", "bob")
@@ -75,9 +75,9 @@ func TestADirectIsHeardByBothPeopleOnAllTheirDevices(t *testing.T) {
 	}
 }
 
-func TestBothOpenTheirDirectAtOnceAndHaveOne(t *testing.T) {
+func TestMessaging_ConcurrentOpenMakesOneDirect(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	pair := s.people(plain, "ann", "bob")
 	devices := []*device{pair[0].device(t, "phone", speaksJSON), pair[1].device(t, "phone", speaksProto)}
 	type answer struct {
@@ -87,7 +87,7 @@ func TestBothOpenTheirDirectAtOnceAndHaveOne(t *testing.T) {
 	answers := make(chan answer, 2)
 	for i, d := range devices {
 		go func() {
-			reply, err := d.call(within(t), "Directs.Open", object{"user_id": pair[1-i].id})
+			reply, err := d.call(timeoutContext(t), "Directs.Open", object{"user_id": pair[1-i].id})
 			answers <- answer{reply, err}
 		}()
 	}
@@ -100,9 +100,9 @@ func TestBothOpenTheirDirectAtOnceAndHaveOne(t *testing.T) {
 	}
 }
 
-func TestMessagesAreEditedRevokedAndDeleted(t *testing.T) {
+func TestMessaging_EditRevokeDelete(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	for _, d := range dialects {
 		t.Run(d.name, func(t *testing.T) {
 			pair := s.people(plain, "ann", "bob")
@@ -141,9 +141,9 @@ func TestMessagesAreEditedRevokedAndDeleted(t *testing.T) {
 	}
 }
 
-func TestAGroupLivesThroughItsMethods(t *testing.T) {
+func TestMessaging_GroupLifecycle(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	for _, d := range dialects {
 		t.Run(d.name, func(t *testing.T) {
 			all := s.people(plain, "ann", "bob", "cat")
@@ -190,9 +190,9 @@ func TestAGroupLivesThroughItsMethods(t *testing.T) {
 
 // Kith does not offer Centrifuge's commands for publishing, presence and history.
 // People write with Messages.Send and read with Messages.History.
-func TestWhatIsNotOfferedIsError108(t *testing.T) {
+func TestMessaging_UnsupportedCommandIsError108(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	for _, d := range []dialect{speaksJSON, speaksProto} {
 		t.Run(d.name, func(t *testing.T) {
 			ann := s.people(plain, "ann")[0]
@@ -205,7 +205,7 @@ func TestWhatIsNotOfferedIsError108(t *testing.T) {
 				"history":        func(ctx context.Context) error { _, err := c.History(ctx, log); return err },
 			} {
 				var refused *centrifuge.Error
-				if err := try(within(t)); !errors.As(err, &refused) || refused.Code != 108 {
+				if err := try(timeoutContext(t)); !errors.As(err, &refused) || refused.Code != 108 {
 					t.Errorf("%s: got %v, want error 108", name, err)
 				}
 			}
@@ -217,9 +217,9 @@ func TestWhatIsNotOfferedIsError108(t *testing.T) {
 	}
 }
 
-func TestTwoTenantsNeverMeet(t *testing.T) {
+func TestMessaging_TenantsAreIsolated(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	here := s.people(plain, "ann", "bob")
 	there := []*person{{s, other, here[0].id}, {s, other, here[1].id}}
 	phones := []*device{here[0].device(t, "phone", speaksJSON), there[0].device(t, "phone", speaksJSON)}

@@ -12,17 +12,17 @@ import (
 	"testing"
 )
 
-// leastMajor and leastMinor are the oldest version of Node.js with which the npm
+// minNodeMajor and minNodeMinor are the oldest version of Node.js with which the npm
 // clients are tested: that of Debian 12. The test runner of versions before 18.19
 // cannot limit how many files run at the same time.
-const leastMajor, leastMinor = 18, 19
+const minNodeMajor, minNodeMinor = 18, 19
 
 // install is the command that installs everything that may be missing.
 const install = "sudo apt-get install -y nodejs npm curl chromium khal && npm ci --prefix test/clients"
 
-// requireTools fails the test if a program is missing. It does not skip the test,
+// requirePrograms fails the test if a program is missing. It does not skip the test,
 // because a run without the npm clients would then look successful.
-func requireTools(t testing.TB, names ...string) {
+func requirePrograms(t testing.TB, names ...string) {
 	t.Helper()
 	for _, name := range names {
 		if _, err := exec.LookPath(name); err != nil {
@@ -34,14 +34,14 @@ func requireTools(t testing.TB, names ...string) {
 // requireNode checks Node.js and the npm packages.
 func requireNode(t testing.TB) {
 	t.Helper()
-	requireTools(t, "node")
+	requirePrograms(t, "node")
 	requirePackages(t)
 	out, err := exec.Command("node", "--version").Output()
 	must(t, err)
 	var major, minor int
 	_, err = fmt.Sscanf(string(out), "v%d.%d", &major, &minor)
-	if err != nil || major < leastMajor || major == leastMajor && minor < leastMinor {
-		t.Fatalf("node is %s, and the clients need v%d.%d; run: %s", bytes.TrimSpace(out), leastMajor, leastMinor, install)
+	if err != nil || major < minNodeMajor || major == minNodeMajor && minor < minNodeMinor {
+		t.Fatalf("node is %s, and the clients need v%d.%d; run: %s", bytes.TrimSpace(out), minNodeMajor, minNodeMinor, install)
 	}
 }
 
@@ -57,15 +57,15 @@ func requirePackages(t testing.TB) {
 // tokens and broken connections from an address that is passed to them.
 func TestNPM(t *testing.T) {
 	t.Parallel()
-	runNode(t, everybody.node(t), caseFiles(t))
+	runNode(t, defaultServer.node(t), caseFiles(t))
 }
 
 // The same client uses both versions of TLS, over the port that also serves HTTP, while
 // the certificate is replaced repeatedly.
-func TestNPMOverTLS(t *testing.T) {
+func TestNPM_OverTLS(t *testing.T) {
 	t.Parallel()
 	files := newCertificate(t)
-	s, host := secured(t, files.settings())
+	s, host := newTLSServer(t, files.settings())
 	must(t, s.run())
 	for _, version := range []string{"--tls-max-v1.2", "--tls-min-v1.3"} {
 		t.Run(version, func(t *testing.T) {
@@ -77,12 +77,12 @@ func TestNPMOverTLS(t *testing.T) {
 	t.Run("replacing", func(t *testing.T) {
 		t.Parallel()
 		for range 50 {
-			before, err := seen(host, "localhost", nil)
+			before, err := peerCertificate(host, "localhost", nil)
 			must(t, err)
 			files.renew(t)
 			must(t, s.cmd.Process.Signal(syscall.SIGHUP))
 			until(t, func() error {
-				now, err := seen(host, "localhost", nil)
+				now, err := peerCertificate(host, "localhost", nil)
 				if err == nil && now.Equal(before) {
 					err = errors.New("the server still shows the old certificate")
 				}
@@ -96,10 +96,10 @@ func TestNPMOverTLS(t *testing.T) {
 func runNode(t *testing.T, s *server, files []string, env ...string) {
 	t.Helper()
 	requireNode(t)
-	door := httptest.NewServer(control(t, s))
-	t.Cleanup(door.Close)
+	controlServer := httptest.NewServer(control(t, s))
+	t.Cleanup(controlServer.Close)
 	cmd := exec.Command("node", append([]string{"--test", "--test-reporter=tap", "--test-concurrency=4"}, files...)...)
-	cmd.Env = append(append(environment(), "KITH_TEST_CONTROL="+door.URL), env...)
+	cmd.Env = append(append(environment(), "KITH_TEST_CONTROL="+controlServer.URL), env...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Errorf("node --test: %v\n%s", err, out)
@@ -114,7 +114,7 @@ func runNode(t *testing.T, s *server, files []string, env ...string) {
 
 // npm may download the packages from any registry, but the lock file fixes their
 // content.
-func TestTheLockNamesNoRegistry(t *testing.T) {
+func TestNPM_LockNamesNoRegistry(t *testing.T) {
 	lock, err := os.ReadFile("package-lock.json")
 	must(t, err)
 	if strings.Contains(string(lock), `"resolved"`) {

@@ -88,20 +88,20 @@ func (e event) String() string { return fmt.Sprintf("%d %s by %q %v", e.Seq, e.T
 // text returns the content of a text message.
 func text(s string) object { return object{"text": object{"text": s}} }
 
-// A coding is an encoding of messages.
-type coding struct {
+// A codec is an encoding of messages.
+type codec struct {
 	name  string
 	proto bool
 	media string // media type for HTTP
 }
 
 var (
-	asJSON  = coding{"json", false, "application/json"}
-	asProto = coding{"proto", true, "application/protobuf"}
+	asJSON  = codec{"json", false, "application/json"}
+	asProto = codec{"proto", true, "application/protobuf"}
 )
 
 // encode encodes the request of a method.
-func (c coding) encode(method string, req object) ([]byte, error) {
+func (c codec) encode(method string, req object) ([]byte, error) {
 	b, err := json.Marshal(req)
 	if err != nil || !c.proto {
 		return b, err
@@ -117,7 +117,7 @@ func (c coding) encode(method string, req object) ([]byte, error) {
 }
 
 // decode decodes the reply of a method.
-func (c coding) decode(method string, b []byte) (object, error) {
+func (c codec) decode(method string, b []byte) (object, error) {
 	if !c.proto {
 		return parseObject(b)
 	}
@@ -129,7 +129,7 @@ func (c coding) decode(method string, b []byte) (object, error) {
 }
 
 // decodeEvent decodes the data of a publication.
-func (c coding) decodeEvent(b []byte) (object, error) {
+func (c codec) decodeEvent(b []byte) (object, error) {
 	if !c.proto {
 		return parseObject(b)
 	}

@@ -7,21 +7,21 @@ import (
 	"testing"
 )
 
-// A link is a TCP proxy in front of a server that simulates a bad network.
+// A proxy is a TCP proxy in front of a server that simulates a bad network.
 //
 // When a connection breaks, bytes that were read but not yet written are lost, as in a
 // real network.
-type link struct {
+type proxy struct {
 	server   *server
 	listener net.Listener
 
-	changing // guards what is below
-	pairs    map[*pair]bool
-	paused   [2]bool      // by direction: bytes are held back
-	refusing bool         // new connections are closed at once
-	thin     bool         // new connections have small buffers
-	always   func() fault // returns the fault of each new connection; nil for none
-	over     bool
+	condition // guards what is below
+	pairs     map[*proxyConn]bool
+	paused    [2]bool      // by direction: bytes are held back
+	refusing  bool         // new connections are closed at once
+	thin      bool         // new connections have small buffers
+	always    func() fault // returns the fault of each new connection; nil for none
+	over      bool
 }
 
 // A direction is the direction in which bytes flow.
@@ -32,12 +32,12 @@ const (
 	down                  // from the server to the client
 )
 
-// A manner is how a connection ends.
-type manner string
+// A closeMode is how a connection ends.
+type closeMode string
 
 const (
-	rst manner = "rst" // with a reset: what is in flight is lost
-	fin manner = "fin" // with an end in good order, in the middle of whatever there was
+	rst closeMode = "rst" // with a reset: what is in flight is lost
+	fin closeMode = "fin" // with an end in good order, in the middle of whatever there was
 )
 
 // A fault ends one connection after a number of bytes in one direction, usually in the
@@ -45,40 +45,40 @@ const (
 type fault struct {
 	in    direction
 	after int64 // 0 means never
-	how   manner
+	how   closeMode
 }
 
 // thinBuffer is the receive buffer of a thin link on the server's side, in bytes. It is
 // small, so that the server's socket is soon full when the link is paused.
 const thinBuffer = 16 << 10
 
-// linkTo opens a link to a server.
-func linkTo(t testing.TB, s *server) *link {
+// proxyTo opens a link to a server.
+func proxyTo(t testing.TB, s *server) *proxy {
 	t.Helper()
-	l, err := openLink(s)
+	l, err := openProxy(s)
 	must(t, err)
 	t.Cleanup(func() { must(t, l.close()) })
 	return l
 }
 
-func openLink(s *server) (*link, error) {
+func openProxy(s *server) (*proxy, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	l := &link{server: s, listener: listener, pairs: map[*pair]bool{}}
+	l := &proxy{server: s, listener: listener, pairs: map[*proxyConn]bool{}}
 	go l.accept()
 	return l, nil
 }
 
 // webSocket returns the server's address through the link.
-func (l *link) webSocket() string { return l.server.webSocket(l.listener.Addr().String()) }
+func (pro *proxy) webSocket() string { return pro.server.webSocket(pro.listener.Addr().String()) }
 
 // close closes the link and all of its connections.
-func (l *link) close() error {
-	l.change(func() { l.over = true })
-	err := l.listener.Close()
-	l.cut(rst)
+func (pro *proxy) close() error {
+	pro.change(func() { pro.over = true })
+	err := pro.listener.Close()
+	pro.cut(rst)
 	if errors.Is(err, net.ErrClosed) {
 		return nil
 	}
@@ -86,10 +86,10 @@ func (l *link) close() error {
 }
 
 // cut ends all current connections.
-func (l *link) cut(how manner) {
-	var all []*pair
-	l.change(func() {
-		for p := range l.pairs {
+func (pro *proxy) cut(how closeMode) {
+	var all []*proxyConn
+	pro.change(func() {
+		for p := range pro.pairs {
 			all = append(all, p)
 		}
 	})
@@ -99,52 +99,52 @@ func (l *link) cut(how manner) {
 }
 
 // breakEvery gives each connection a fault, or none if make is nil.
-func (l *link) breakEvery(make func() fault) { l.change(func() { l.always = make }) }
+func (pro *proxy) breakEvery(make func() fault) { pro.change(func() { pro.always = make }) }
 
 // refuse starts or stops refusing new connections.
-func (l *link) refuse(yes bool) { l.change(func() { l.refusing = yes }) }
+func (pro *proxy) refuse(yes bool) { pro.change(func() { pro.refusing = yes }) }
 
 // pause holds back the bytes of a direction, or lets them continue.
-func (l *link) pause(d direction, yes bool) { l.change(func() { l.paused[d] = yes }) }
+func (pro *proxy) pause(d direction, yes bool) { pro.change(func() { pro.paused[d] = yes }) }
 
 // swallow pauses or resumes both directions. While they are paused, clients can connect
 // but get no answer.
-func (l *link) swallow(yes bool) {
-	l.pause(up, yes)
-	l.pause(down, yes)
+func (pro *proxy) swallow(yes bool) {
+	pro.pause(up, yes)
+	pro.pause(down, yes)
 }
 
-func (l *link) accept() {
+func (pro *proxy) accept() {
 	for {
-		client, err := l.listener.Accept()
+		client, err := pro.listener.Accept()
 		if err != nil {
 			return // The link was closed.
 		}
 		var refused bool
-		l.read(func() { refused = l.refusing || l.over })
+		pro.read(func() { refused = pro.refusing || pro.over })
 		if refused {
 			hangUp(client, rst)
 			continue
 		}
-		go l.connect(client)
+		go pro.connect(client)
 	}
 }
 
-func (l *link) connect(client net.Conn) {
-	address, _, _ := l.server.address()
+func (pro *proxy) connect(client net.Conn) {
+	address, _, _ := pro.server.address()
 	upstream, err := net.Dial("tcp", address)
 	if err != nil {
 		hangUp(client, rst) // The server is down. A client would see the same without the link.
 		return
 	}
-	p := &pair{link: l, client: client, upstream: upstream}
+	p := &proxyConn{proxy: pro, client: client, upstream: upstream}
 	var over, thin bool
-	l.change(func() {
-		if l.always != nil {
-			p.fault = l.always()
+	pro.change(func() {
+		if pro.always != nil {
+			p.fault = pro.always()
 		}
-		over, thin = l.over, l.thin
-		l.pairs[p] = true
+		over, thin = pro.over, pro.thin
+		pro.pairs[p] = true
 	})
 	if thin {
 		_ = upstream.(*net.TCPConn).SetReadBuffer(thinBuffer) // If this fails, the test only takes longer.
@@ -157,24 +157,24 @@ func (l *link) connect(client net.Conn) {
 	p.pump(down, client, upstream)
 }
 
-// A pair is one connection: from the client and to the server.
-type pair struct {
-	link             *link
+// A proxyConn is one connection: from the client and to the server.
+type proxyConn struct {
+	proxy            *proxy
 	client, upstream net.Conn
 	fault            fault
 	once             sync.Once
 }
 
-func (p *pair) end(how manner) {
+func (p *proxyConn) end(how closeMode) {
 	p.once.Do(func() {
 		hangUp(p.client, how)
 		hangUp(p.upstream, how)
-		p.link.change(func() { delete(p.link.pairs, p) })
+		p.proxy.change(func() { delete(p.proxy.pairs, p) })
 	})
 }
 
 // hangUp closes a connection. Errors do not matter, because it is no longer needed.
-func hangUp(c net.Conn, how manner) {
+func hangUp(c net.Conn, how closeMode) {
 	if how == rst {
 		_ = c.(*net.TCPConn).SetLinger(0)
 	}
@@ -182,7 +182,7 @@ func hangUp(c net.Conn, how manner) {
 }
 
 // pump copies bytes in one direction until either side ends.
-func (p *pair) pump(d direction, to, from net.Conn) {
+func (p *proxyConn) pump(d direction, to, from net.Conn) {
 	// The buffer is small, so that a pause takes effect quickly.
 	buffer := make([]byte, 8<<10)
 	for {
@@ -201,11 +201,11 @@ func (p *pair) pump(d direction, to, from net.Conn) {
 }
 
 // gate waits while a direction is paused. It returns false if the connection has ended.
-func (p *pair) gate(d direction) bool {
+func (p *proxyConn) gate(d direction) bool {
 	going := true
-	ended := p.link.await(func() bool {
-		going = p.link.pairs[p]
-		return !p.link.paused[d] || !going
+	ended := p.proxy.await(func() bool {
+		going = p.proxy.pairs[p]
+		return !p.proxy.paused[d] || !going
 	})
 	if !ended {
 		p.end(rst)
@@ -214,7 +214,7 @@ func (p *pair) gate(d direction) bool {
 }
 
 // carry writes bytes, but not more than the fault allows.
-func (p *pair) carry(d direction, to net.Conn, b []byte) bool {
+func (p *proxyConn) carry(d direction, to net.Conn, b []byte) bool {
 	if !p.gate(d) {
 		return false
 	}

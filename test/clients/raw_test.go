@@ -11,18 +11,18 @@ import (
 	"github.com/gorilla/websocket"
 )
 
-// A raw connection can send what no SDK would.
-type raw struct {
+// A rawConn connection can send what no SDK would.
+type rawConn struct {
 	t    testing.TB
 	conn *websocket.Conn
 }
 
-func (s *server) raw(t testing.TB, d dialect) raw {
+func (s *server) raw(t testing.TB, d dialect) rawConn {
 	t.Helper()
-	return s.rawDial(t, d, websocket.Dialer{HandshakeTimeout: patience})
+	return s.rawDial(t, d, websocket.Dialer{HandshakeTimeout: waitTimeout})
 }
 
-func (s *server) rawDial(t testing.TB, d dialect, dialer websocket.Dialer) raw {
+func (s *server) rawDial(t testing.TB, d dialect, dialer websocket.Dialer) rawConn {
 	t.Helper()
 	if d.binary {
 		dialer.Subprotocols = []string{"centrifuge-protobuf"}
@@ -33,18 +33,18 @@ func (s *server) rawDial(t testing.TB, d dialect, dialer websocket.Dialer) raw {
 	if d.binary && resp.Header.Get("Sec-WebSocket-Protocol") != "centrifuge-protobuf" {
 		t.Errorf("the subprotocol is %q", resp.Header.Get("Sec-WebSocket-Protocol"))
 	}
-	must(t, conn.SetReadDeadline(time.Now().Add(patience)))
+	must(t, conn.SetReadDeadline(time.Now().Add(waitTimeout)))
 	t.Cleanup(func() { _ = conn.Close() }) // Normally the server has already closed it.
-	return raw{t, conn}
+	return rawConn{t, conn}
 }
 
-func (r raw) send(kind int, message string) {
+func (r rawConn) send(kind int, message string) {
 	r.t.Helper()
 	must(r.t, r.conn.WriteMessage(kind, []byte(message)))
 }
 
 // closes reads until the server closes the connection, and returns its code and reason.
-func (r raw) closes() (code int, reason string) {
+func (r rawConn) closes() (code int, reason string) {
 	r.t.Helper()
 	for {
 		_, _, err := r.conn.ReadMessage()
@@ -59,7 +59,7 @@ func (r raw) closes() (code int, reason string) {
 }
 
 // connected sends a connect command with the token.
-func (r raw) connected(token string) raw {
+func (r rawConn) connected(token string) rawConn {
 	r.t.Helper()
 	r.send(websocket.TextMessage, fmt.Sprintf(`{"id":1,"connect":{"token":%q}}`, token))
 	_, reply, err := r.conn.ReadMessage()
@@ -70,9 +70,9 @@ func (r raw) connected(token string) raw {
 	return r
 }
 
-func TestWhatBreaksTheProtocolIsClosedWithItsCode(t *testing.T) {
+func TestProtocol_ViolationsCloseWithCode(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	ann := s.people(plain, "ann")[0]
 	token := ann.token(t, "phone")
 	large := strings.Repeat(" ", 70<<10)
@@ -112,11 +112,11 @@ func TestWhatBreaksTheProtocolIsClosedWithItsCode(t *testing.T) {
 	ann.post(t, "Devices.List", object{}) // Other clients are not affected.
 }
 
-func TestWhoDoesNotConnectIsSentAway(t *testing.T) {
+func TestProtocol_ClosesWithoutConnect(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	silent, slow := s.raw(t, speaksJSON), s.raw(t, speaksProto)
-	for _, r := range []raw{silent, slow} {
+	for _, r := range []rawConn{silent, slow} {
 		if code, _ := r.closes(); code != 3502 {
 			t.Errorf("closed with %d, want 3502", code)
 		}
@@ -124,9 +124,9 @@ func TestWhoDoesNotConnectIsSentAway(t *testing.T) {
 }
 
 // A message may arrive in fragments, with control frames between them.
-func TestFragmentsAndPingsAreUnderstood(t *testing.T) {
+func TestProtocol_HandlesFragmentsAndPings(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	ann := s.people(plain, "ann")[0]
 	// The client sends a fragment whenever its buffer is full.
 	r := s.rawDial(t, speaksJSON, websocket.Dialer{WriteBufferSize: 8}).connected(ann.token(t, "phone"))
@@ -140,7 +140,7 @@ func TestFragmentsAndPingsAreUnderstood(t *testing.T) {
 			t.Fatal(err)
 		}
 		if i == len(command)/2 {
-			must(t, r.conn.WriteControl(websocket.PingMessage, []byte("still there?"), time.Now().Add(patience)))
+			must(t, r.conn.WriteControl(websocket.PingMessage, []byte("still there?"), time.Now().Add(waitTimeout)))
 		}
 	}
 	must(t, w.Close())
@@ -161,9 +161,9 @@ func TestFragmentsAndPingsAreUnderstood(t *testing.T) {
 
 // A page of another site must not be able to connect with what a browser sends by
 // itself.
-func TestForeignOriginsAreTurnedAway(t *testing.T) {
+func TestProtocol_RejectsForeignOrigins(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	address, _, _ := s.address()
 	for origin, want := range map[string]int{
 		"https://evil.example": http.StatusForbidden,

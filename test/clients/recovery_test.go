@@ -40,7 +40,7 @@ func breaking(seed uint64) func() fault {
 
 // acks are the acknowledgements of messages: seqs by text.
 type acks struct {
-	changing
+	condition
 	seq map[string]uint64
 }
 
@@ -57,7 +57,7 @@ func (a *acks) put(text string, seq uint64) {
 func (a *acks) reach(t testing.TB, n int) {
 	t.Helper()
 	if !a.await(func() bool { return len(a.seq) >= n }) {
-		t.Fatalf("fewer than %d messages were acknowledged within %v", n, patience)
+		t.Fatalf("fewer than %d messages were acknowledged within %v", n, waitTimeout)
 	}
 }
 
@@ -89,7 +89,7 @@ func (d *device) send(ctx context.Context, conversation uint64, count int, a *ac
 	for range inFlight {
 		workers.Go(func() {
 			for name := range jobs {
-				reply, err := d.insist(ctx, "Messages.Send", object{"conversation_id": conversation, "request_id": name, "content": text(name)})
+				reply, err := d.sendWithRetry(ctx, "Messages.Send", object{"conversation_id": conversation, "request_id": name, "content": text(name)})
 				if err != nil {
 					d.t.Errorf("%s: send %s: %v", d, name, err)
 					continue
@@ -105,24 +105,24 @@ func (d *device) send(ctx context.Context, conversation uint64, count int, a *ac
 	workers.Wait()
 }
 
-func TestThousandsOfMessagesSurviveManyCuts(t *testing.T) {
+func TestRecovery_SurvivesManyDisconnects(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	all := s.people(plain, "ann", "bob", "cat")
 	ann, bob, cat := all[0], all[1], all[2]
 	id := ann.group(t, nil, bob, cat)
 
 	var devices []*device
-	var links []*link
+	var links []*proxy
 	for i, owner := range []*person{ann, ann, bob, bob, cat, cat} {
-		l := linkTo(t, s)
+		l := proxyTo(t, s)
 		links = append(links, l)
 		devices = append(devices, owner.by(t, l, fmt.Sprintf("device-%d", i), dialects[i%len(dialects)]))
 	}
 	var sent acks
 	sent.put("first", ann.say(t, id, "first"))
 	for _, d := range devices {
-		d.reaches(logOf(id), sent.seq["first"])
+		d.awaitSeq(logOf(id), sent.seq["first"])
 	}
 	away := len(devices) - 1
 	// The connection is not refused but swallowed: after refused attempts the client
@@ -134,7 +134,7 @@ func TestThousandsOfMessagesSurviveManyCuts(t *testing.T) {
 		l.cut(fin)
 	}
 
-	ctx, cancel := context.WithTimeout(t.Context(), 3*patience) // Each break costs its device a third of a second.
+	ctx, cancel := context.WithTimeout(t.Context(), 3*waitTimeout) // Each break costs its device a third of a second.
 	defer cancel()
 	var senders sync.WaitGroup
 	for _, d := range []*device{devices[0], devices[2], devices[4]} {
@@ -155,7 +155,7 @@ func TestThousandsOfMessagesSurviveManyCuts(t *testing.T) {
 	}
 	cuts := 0
 	for _, d := range devices {
-		d.reaches(logOf(id), last)
+		d.awaitSeq(logOf(id), last)
 		same(t, d.String(), d.messagesOf(id), history)
 		d.alwaysRecovered(logOf(id))
 		cuts += d.times() - 1
@@ -168,7 +168,7 @@ func TestThousandsOfMessagesSurviveManyCuts(t *testing.T) {
 
 // restart stops a server, calls between, and starts the server again. The links refuse
 // connections in the meantime.
-func restart(t testing.TB, s *server, between func(), links ...*link) {
+func restart(t testing.TB, s *server, between func(), links ...*proxy) {
 	t.Helper()
 	for _, l := range links {
 		l.refuse(true)
@@ -217,13 +217,13 @@ func copyStore(t testing.TB, from, to string) {
 	}
 }
 
-func TestAClientAheadOfARestoredStoreIsNotRecovered(t *testing.T) {
+func TestRecovery_FailsAheadOfRestoredStore(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	pair := s.people(plain, "ann", "bob")
 	ann, bob := pair[0], pair[1]
 	id := ann.direct(t, bob)
-	l := linkTo(t, s)
+	l := proxyTo(t, s)
 	his := bob.by(t, l, "phone", speaksProto)
 	ann.say(t, id, "kept")
 	his.hears(logOf(id), "kept", func(e event) bool { return e.text() == "kept" })
@@ -254,13 +254,13 @@ func TestAClientAheadOfARestoredStoreIsNotRecovered(t *testing.T) {
 }
 
 // In a new store the users are the same, but conversations have different ids.
-func TestAClientOfAnEarlierStoreIsNotRecovered(t *testing.T) {
+func TestRecovery_FailsForReplacedStore(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	pair := s.people(plain, "ann", "bob")
 	ann, bob := pair[0], pair[1]
 	old := ann.direct(t, bob)
-	l := linkTo(t, s)
+	l := proxyTo(t, s)
 	his := bob.by(t, l, "phone", speaksJSON)
 	ann.say(t, old, "old")
 	his.hears(logOf(old), "old", func(e event) bool { return e.text() == "old" })
@@ -286,15 +286,15 @@ func TestAClientOfAnEarlierStoreIsNotRecovered(t *testing.T) {
 
 // When an SDK connects, it names every channel that it knows, and waits five seconds
 // for the answer.
-func TestAHundredConversationsRecoverAtOnce(t *testing.T) {
+func TestRecovery_HundredConversationsAtOnce(t *testing.T) {
 	t.Parallel()
 	const conversations, missed = 100, 3
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	pair := s.people(plain, "ann", "bob")
 	ann, bob := pair[0], pair[1]
-	phones, links := []*device{}, []*link{}
+	phones, links := []*device{}, []*proxy{}
 	for i, d := range dialects {
-		links = append(links, linkTo(t, s))
+		links = append(links, proxyTo(t, s))
 		phones = append(phones, bob.by(t, links[i], fmt.Sprintf("phone-%d", i), d))
 	}
 	var ids, last []uint64
@@ -304,7 +304,7 @@ func TestAHundredConversationsRecoverAtOnce(t *testing.T) {
 	}
 	for i, phone := range phones {
 		for n, id := range ids {
-			phone.reaches(logOf(id), last[n])
+			phone.awaitSeq(logOf(id), last[n])
 		}
 		links[i].refuse(true)
 		links[i].cut(rst)
@@ -317,7 +317,7 @@ func TestAHundredConversationsRecoverAtOnce(t *testing.T) {
 	for i, phone := range phones {
 		links[i].refuse(false)
 		for n, id := range ids {
-			phone.reaches(logOf(id), last[n])
+			phone.awaitSeq(logOf(id), last[n])
 			phone.alwaysRecovered(logOf(id))
 		}
 		if n := phone.times(); n != 2 {
@@ -328,7 +328,7 @@ func TestAHundredConversationsRecoverAtOnce(t *testing.T) {
 
 // A device connects, and nobody writes in any of its conversations. It knows only the
 // positions that the server has sent by itself.
-func TestQuietConversationsMissNothing(t *testing.T) {
+func TestRecovery_QuietConversationsMissNothing(t *testing.T) {
 	t.Parallel()
 	const conversations, talking = 40, 4
 	s := start(t)
@@ -338,9 +338,9 @@ func TestQuietConversationsMissNothing(t *testing.T) {
 	for i := range conversations {
 		ids = append(ids, ann.group(t, object{"name": fmt.Sprint(i)}, bob))
 	}
-	phones, links := []*device{}, []*link{}
+	phones, links := []*device{}, []*proxy{}
 	for i, d := range dialects {
-		links = append(links, linkTo(t, s))
+		links = append(links, proxyTo(t, s))
 		phones = append(phones, bob.by(t, links[i], fmt.Sprintf("phone-%d", i), d))
 		phones[i].connected(1)
 	}
@@ -364,7 +364,7 @@ func TestQuietConversationsMissNothing(t *testing.T) {
 		for i, phone := range phones {
 			links[i].refuse(false)
 			for id, seq := range last {
-				phone.reaches(logOf(id), seq)
+				phone.awaitSeq(logOf(id), seq)
 			}
 			for _, id := range ids[:talking] {
 				same(t, phone.String(), phone.messagesOf(id), bob.messages(t, id))
@@ -384,12 +384,12 @@ func TestQuietConversationsMissNothing(t *testing.T) {
 
 // When a client connects, it names every channel that it knows. The server subscribes
 // it to only a few of them; the others return with their next event.
-func TestOnlyTheBusiestConversationsStaySubscribed(t *testing.T) {
+func TestRecovery_OnlyBusiestStaySubscribed(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	pair := s.people(narrow, "ann", "bob")
 	ann, bob := pair[0], pair[1]
-	l := linkTo(t, s)
+	l := proxyTo(t, s)
 	his := bob.by(t, l, "phone", speaksProto)
 	var ids []uint64
 	for i := range 5 {

@@ -7,22 +7,22 @@ import (
 )
 
 // A reply is lost, and the client repeats the request with the same request id.
-func TestARequestWhoseAnswerWasLostIsDoneOnce(t *testing.T) {
+func TestRetry_LostReplyExecutesOnce(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	for _, d := range dialects {
 		t.Run(d.name, func(t *testing.T) {
 			pair := s.people(plain, "ann", "bob")
 			ann, bob := pair[0], pair[1]
 			id := ann.direct(t, bob)
-			l := linkTo(t, s)
+			l := proxyTo(t, s)
 			phone, his := ann.by(t, l, "phone", d), bob.device(t, "phone", d)
 			req := object{"conversation_id": id, "request_id": "once", "content": text("once")}
 
 			l.pause(down, true)
 			lost := make(chan error, 1)
 			go func() {
-				_, err := phone.call(within(t), "Messages.Send", req)
+				_, err := phone.call(timeoutContext(t), "Messages.Send", req)
 				lost <- err
 			}()
 			seq := his.hears(logOf(id), "the message", func(e event) bool { return e.text() == "once" }).Seq
@@ -42,16 +42,16 @@ func TestARequestWhoseAnswerWasLostIsDoneOnce(t *testing.T) {
 			}
 			req["content"] = text("twice")
 			var r *refusal
-			if reply, err := phone.call(within(t), "Messages.Send", req); !errors.As(err, &r) || r.Code != "conflict" {
+			if reply, err := phone.call(timeoutContext(t), "Messages.Send", req); !errors.As(err, &r) || r.Code != "conflict" {
 				t.Errorf("another message with the same request id: %v, %v, want a conflict", reply, err)
 			}
 		})
 	}
 }
 
-func TestRequestIdsAreOfADevice(t *testing.T) {
+func TestRetry_RequestIDsArePerDevice(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	pair := s.people(plain, "ann", "bob")
 	ann, bob := pair[0], pair[1]
 	id := ann.direct(t, bob)
@@ -85,9 +85,9 @@ func TestRequestIdsAreOfADevice(t *testing.T) {
 	}
 }
 
-func TestARetriedCreateMakesOneGroup(t *testing.T) {
+func TestRetry_CreateMakesOneGroup(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	ann := s.people(plain, "ann")[0]
 	phone := ann.device(t, "phone", speaksProto)
 	create := object{"request_id": "mine", "name": "one"}
@@ -101,9 +101,9 @@ func TestARetriedCreateMakesOneGroup(t *testing.T) {
 }
 
 // A refused request did nothing, so its id is not remembered.
-func TestARefusalIsForgotten(t *testing.T) {
+func TestRetry_RefusalIsNotCached(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	pair := s.people(plain, "ann", "bob")
 	ann, bob := pair[0], pair[1]
 	id := ann.group(t, nil)

@@ -12,17 +12,17 @@ import (
 	"github.com/centrifugal/centrifuge-go"
 )
 
-// A visit is a subscription of a device to a room.
-type visit struct {
+// A roomSubscription is a subscription of a device to a room.
+type roomSubscription struct {
 	*device
 	heard   []string // what was said
 	in, out bool
 }
 
-// visits waits until the server has let the device in, or has refused it.
-func (d *device) visits(room uint64) *visit {
+// subscribeRoom waits until the server has let the device in, or has refused it.
+func (d *device) subscribeRoom(room uint64) *roomSubscription {
 	d.t.Helper()
-	v := &visit{device: d}
+	v := &roomSubscription{device: d}
 	d.client.OnMessage(func(e centrifuge.MessageEvent) {
 		if bytes.Contains(e.Data, []byte("RoomSaid")) {
 			d.change(func() { v.heard = append(v.heard, string(e.Data)) })
@@ -37,21 +37,23 @@ func (d *device) visits(room uint64) *visit {
 	return v
 }
 
-func (v *visit) hearsSaid(words string) {
-	v.t.Helper()
-	v.until(words, func() bool { return strings.Contains(strings.Join(v.heard, ""), words) })
+func (s *roomSubscription) awaitMessage(words string) {
+	s.t.Helper()
+	s.until(words, func() bool { return strings.Contains(strings.Join(s.heard, ""), words) })
 }
 
 // The tenant has a webhook that is down, so whatever is meant for it stays in the store. A backup and an export have
 // nothing but rows of the store.
-func TestNoFileHasWhatWasSaidInARoom(t *testing.T) {
+func TestRooms_MessagesNeverReachDisk(t *testing.T) {
 	t.Parallel()
 	s := startWith(t, newReceiver(t).hooked()+"[tenants.hooked.policy]\nspeaker_messages_per_minute = 1\n")
 	people := s.people("hooked", "ann", "bob", "cat", "dan")
 	ann, bob, cat, dan := people[0], people[1], people[2], people[3]
 	room := ann.post(t, "Rooms.Create", object{"request_id": "room", "name": "lobby", "seats": 2}).number(t, "conversation_id")
 	saying := func(words string) object { return object{"conversation_id": room, "content": text(words)} }
-	enters := func(p *person, name string) *visit { return p.device(t, name, speaksJSON).visits(room) }
+	enters := func(p *person, name string) *roomSubscription {
+		return p.device(t, name, speaksJSON).subscribeRoom(room)
+	}
 	speaker, _, late, owner := enters(bob, "phone"), enters(cat, "phone"), enters(dan, "phone"), enters(ann, "phone")
 	if !late.out || !owner.in {
 		t.Errorf("a full room has refused a guest: %v, and let its owner in: %v; want both", late.out, owner.in)
@@ -59,8 +61,8 @@ func TestNoFileHasWhatWasSaidInARoom(t *testing.T) {
 	for range 5 {
 		speaker.ask("Rooms.Say", saying("canary-in-a-room"))
 	}
-	owner.hearsSaid("canary-in-a-room")
-	if _, err := speaker.call(within(t), "Rooms.Say", saying("canary-too-fast")); err == nil || !strings.Contains(err.Error(), "too fast") {
+	owner.awaitMessage("canary-in-a-room")
+	if _, err := speaker.call(timeoutContext(t), "Rooms.Say", saying("canary-too-fast")); err == nil || !strings.Contains(err.Error(), "too fast") {
 		t.Errorf("the sixth message in a row: %v, want a refusal", err)
 	}
 

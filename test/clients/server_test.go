@@ -72,11 +72,11 @@ request_burst = 50
 // metricsToken is the token with which Prometheus would read the metrics.
 const metricsToken = "0123456789abcdef0123456789abcdef"
 
-// startPatience is how long a server may take to open its store and be ready.
-const startPatience = 30 * time.Second
+// startTimeout is how long a server may take to open its store and be ready.
+const startTimeout = 30 * time.Second
 
-// A ready is what `kith serve --json` prints when it is ready.
-type ready struct {
+// A readyLine is what `kith serve --json` prints when it is ready.
+type readyLine struct {
 	WebSocket string `json:"websocket"`
 	HTTP      string `json:"http"`
 	Internal  string `json:"internal"`
@@ -91,7 +91,7 @@ type server struct {
 	log     logFile
 
 	mu    sync.Mutex // guards what is below
-	ready ready
+	ready readyLine
 	cmd   *exec.Cmd
 	over  chan struct{} // closed when cmd has ended
 	lines []string      // unexpected output after the first line
@@ -133,10 +133,10 @@ func start(t testing.TB, origins ...string) *server {
 	return s
 }
 
-// everybody is the server for tests that do not need their own.
-var everybody shared
+// defaultServer is the server for tests that do not need their own.
+var defaultServer sharedServer
 
-type shared struct {
+type sharedServer struct {
 	once   sync.Once
 	server *server
 	dir    string
@@ -144,7 +144,7 @@ type shared struct {
 }
 
 // node returns the shared server. Each test uses its own users.
-func (s *shared) node(t testing.TB) *server {
+func (s *sharedServer) node(t testing.TB) *server {
 	t.Helper()
 	s.once.Do(func() {
 		if s.dir, s.err = os.MkdirTemp("", "kith-node-"); s.err != nil {
@@ -163,7 +163,7 @@ func (s *shared) node(t testing.TB) *server {
 	return s.server
 }
 
-func (s *shared) stop() error {
+func (s *sharedServer) stop() error {
 	if s.server == nil {
 		return nil
 	}
@@ -255,8 +255,8 @@ func (s *server) awaitReady(first <-chan string) error {
 			return fmt.Errorf("the server printed %q: %w", line, err)
 		}
 		return s.keepAddresses()
-	case <-time.After(startPatience):
-		return errors.Join(fmt.Errorf("the server is not ready after %v\n%s", startPatience, s.log.tail()), s.kill())
+	case <-time.After(startTimeout):
+		return errors.Join(fmt.Errorf("the server is not ready after %v\n%s", startTimeout, s.log.tail()), s.kill())
 	}
 }
 
@@ -312,8 +312,8 @@ func (s *server) end(signal syscall.Signal) error {
 	select {
 	case <-over:
 		return nil
-	case <-time.After(patience):
-		return errors.Join(fmt.Errorf("the server still runs %v after %v", patience, signal), cmd.Process.Kill())
+	case <-time.After(waitTimeout):
+		return errors.Join(fmt.Errorf("the server still runs %v after %v", waitTimeout, signal), cmd.Process.Kill())
 	}
 }
 

@@ -15,9 +15,9 @@ import (
 	"github.com/centrifugal/centrifuge-go"
 )
 
-func withToken(token string) setting { return func(c *centrifuge.Config) { c.Token = token } }
+func withToken(token string) clientOption { return func(c *centrifuge.Config) { c.Token = token } }
 
-func withTokens(get func() (string, error)) setting {
+func withTokens(get func() (string, error)) clientOption {
 	return func(c *centrifuge.Config) {
 		c.Token = ""
 		c.GetToken = func(centrifuge.ConnectionTokenEvent) (string, error) { return get() }
@@ -29,9 +29,9 @@ func withTokens(get func() (string, error)) setting {
 // SDK does not reconnect after either.
 const invalidToken = 101
 
-func TestATokenThatIsNoGoodEndsTheSessionForGood(t *testing.T) {
+func TestToken_InvalidEndsSessionPermanently(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	ann := s.people(plain, "ann")[0]
 	good := ann.token(t, "phone")
 	parts := strings.Split(good, ".")
@@ -65,9 +65,9 @@ func TestATokenThatIsNoGoodEndsTheSessionForGood(t *testing.T) {
 	}
 }
 
-func TestKithTokenMintsWhatTheServerTakes(t *testing.T) {
+func TestToken_FromCLIIsAccepted(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	ann := s.people(other, "ann")[0]
 	token := s.kithToken(t, ann.id, "--device", "phone", "--tenant", other, "--ttl", "1h")
 	phone := ann.device(t, "phone", speaksProto, withToken(token))
@@ -77,9 +77,9 @@ func TestKithTokenMintsWhatTheServerTakes(t *testing.T) {
 }
 
 // Tokens of two seconds are refreshed, and the connection outlives many of them.
-func TestARefreshedTokenKeepsTheConnection(t *testing.T) {
+func TestToken_RefreshKeepsConnection(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	for _, d := range []dialect{speaksJSON, speaksProto} {
 		t.Run(d.name, func(t *testing.T) {
 			t.Parallel()
@@ -100,9 +100,9 @@ func TestARefreshedTokenKeepsTheConnection(t *testing.T) {
 
 // The issuer of tokens fails once. The connection ends with 3005, the client requests
 // another token and continues where it was.
-func TestAnExpiredSessionComesBackWithANewToken(t *testing.T) {
+func TestToken_ExpiredSessionReconnects(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	for _, d := range []dialect{speaksJSON, speaksProto} {
 		t.Run(d.name, func(t *testing.T) {
 			t.Parallel()
@@ -120,18 +120,18 @@ func TestAnExpiredSessionComesBackWithANewToken(t *testing.T) {
 					return ann.token(t, "phone"), nil
 				}
 			}))
-			phone.reaches(logOf(id), bob.say(t, id, "before"))
+			phone.awaitSeq(logOf(id), bob.say(t, id, "before"))
 			phone.endsWith(3005)
 			last := bob.say(t, id, "while it was out")
 			phone.connected(2)
-			phone.reaches(logOf(id), last)
+			phone.awaitSeq(logOf(id), last)
 		})
 	}
 }
 
-func TestARefreshWithAnothersTokenEndsTheSession(t *testing.T) {
+func TestToken_RefreshAsOtherUserEndsSession(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	pair := s.people(brief, "ann", "bob")
 	ann, bob := pair[0], pair[1]
 	var calls atomic.Int32
@@ -148,14 +148,14 @@ func TestARefreshWithAnothersTokenEndsTheSession(t *testing.T) {
 
 // A laptop is signed out while it is offline. When it returns, its app has only the old
 // token, and the SDK must not try forever.
-func TestADeviceThatWasAwayWhenItWasSignedOutStops(t *testing.T) {
+func TestSession_DeviceSignedOutOfflineStops(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	for _, d := range []dialect{speaksJSON, speaksProto} {
 		t.Run(d.name, func(t *testing.T) {
 			t.Parallel()
 			ann := s.people(plain, "ann")[0]
-			l := linkTo(t, s)
+			l := proxyTo(t, s)
 			old := s.sign(t, plain, claims{
 				"sub": ann.id, "tenant": plain, "device": "laptop", "iat": time.Now().Add(-time.Hour).Unix(), "exp": farAway(),
 			})
@@ -183,20 +183,20 @@ func TestADeviceThatWasAwayWhenItWasSignedOutStops(t *testing.T) {
 	}
 }
 
-func TestASendEndsTheSession(t *testing.T) {
+func TestSession_SendCommandDisconnects(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	ann := s.people(plain, "ann")[0]
 	phone := ann.device(t, "phone", speaksJSON)
-	must(t, phone.client.Send(within(t), []byte(`{"hello":1}`)))
+	must(t, phone.client.Send(timeoutContext(t), []byte(`{"hello":1}`)))
 	if end := phone.gaveUp(); end.code != 3508 {
 		t.Errorf("it ended with %d (%s), want 3508", end.code, end.reason)
 	}
 }
 
-func TestTheOldestSessionMakesRoom(t *testing.T) {
+func TestSession_OldestIsEvicted(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	ann := s.people(narrow, "ann")[0]
 	first, second := ann.device(t, "first", speaksJSON), ann.device(t, "second", speaksProto)
 	third := ann.device(t, "third", speaksJSON)
@@ -207,15 +207,15 @@ func TestTheOldestSessionMakesRoom(t *testing.T) {
 	third.ask("Devices.List", object{})
 }
 
-func TestWhoAsksTooOftenIsRefusedAndThenSentAway(t *testing.T) {
+func TestSession_RateLimitRefusesThenDisconnects(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	ann := s.people(narrow, "ann")[0]
 	phone := ann.device(t, "phone", speaksProto)
 	answers := make(chan error, 100)
 	for range cap(answers) {
 		go func() {
-			_, err := phone.call(within(t), "Dialogs.List", object{})
+			_, err := phone.call(timeoutContext(t), "Dialogs.List", object{})
 			answers <- err
 		}()
 	}
@@ -244,7 +244,7 @@ func TestWhoAsksTooOftenIsRefusedAndThenSentAway(t *testing.T) {
 		t.Error("over HTTP five more calls were done")
 	}
 	for n := 0; phone.client.State() == centrifuge.StateConnected && n < 3000; n++ {
-		go func() { _, _ = phone.call(within(t), "Dialogs.List", object{}) }() // Only the number of calls matters.
+		go func() { _, _ = phone.call(timeoutContext(t), "Dialogs.List", object{}) }() // Only the number of calls matters.
 	}
 	if end := phone.gaveUp(); end.code != 3509 {
 		t.Errorf("it ended with %d (%s), want 3509", end.code, end.reason)
@@ -253,16 +253,16 @@ func TestWhoAsksTooOftenIsRefusedAndThenSentAway(t *testing.T) {
 
 // A client that stops reading is disconnected, so that it does not fill the server's
 // memory, and then recovers.
-func TestASlowReaderIsClosedAndRecovers(t *testing.T) {
+func TestSession_SlowReaderIsClosedAndRecovers(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	pair := s.people(plain, "ann", "bob")
 	ann, bob := pair[0], pair[1]
 	id := ann.direct(t, bob)
-	l := linkTo(t, s)
+	l := proxyTo(t, s)
 	l.change(func() { l.thin = true })
 	his := bob.by(t, l, "phone", speaksProto)
-	his.reaches(logOf(id), ann.say(t, id, "first"))
+	his.awaitSeq(logOf(id), ann.say(t, id, "first"))
 	slow := func() float64 { return s.metric(t, "kith_gateway_sessions_closed_total", `"slow"`) }
 	before := slow()
 
@@ -277,15 +277,15 @@ func TestASlowReaderIsClosedAndRecovers(t *testing.T) {
 	}
 	l.pause(down, false)
 	his.connected(2)
-	his.reaches(logOf(id), last)
+	his.awaitSeq(logOf(id), last)
 	same(t, "history", his.messagesOf(id), ann.messages(t, id))
 }
 
-func TestAClientThatAnswersNoPingIsClosed(t *testing.T) {
+func TestSession_ClosesWithoutPong(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	ann := s.people(brief, "ann")[0]
-	l := linkTo(t, s)
+	l := proxyTo(t, s)
 	phone := ann.by(t, l, "phone", speaksJSON)
 	l.pause(up, true)
 	phone.endsWith(3012)
@@ -293,25 +293,25 @@ func TestAClientThatAnswersNoPingIsClosed(t *testing.T) {
 	phone.connected(2)
 }
 
-func TestAClientThatHearsNoPingComesBack(t *testing.T) {
+func TestSession_ReconnectsWithoutPing(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	pair := s.people(brief, "ann", "bob")
 	ann, bob := pair[0], pair[1]
 	id := ann.direct(t, bob)
-	l := linkTo(t, s)
+	l := proxyTo(t, s)
 	phone := ann.by(t, l, "phone", speaksProto, func(c *centrifuge.Config) { c.MaxServerPingDelay = time.Second })
-	phone.reaches(logOf(id), bob.say(t, id, "before"))
+	phone.awaitSeq(logOf(id), bob.say(t, id, "before"))
 	l.pause(down, true)
 	last := bob.say(t, id, "into the void")
 	const noPing = 2 // the SDK's own code
 	phone.endsWith(noPing)
 	l.pause(down, false)
 	phone.connected(2)
-	phone.reaches(logOf(id), last)
+	phone.awaitSeq(logOf(id), last)
 }
 
-func TestAShutdownSendsClientsToTheNextStart(t *testing.T) {
+func TestSession_ReconnectsAfterShutdown(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	pair := s.people(plain, "ann", "bob")
@@ -323,7 +323,7 @@ func TestAShutdownSendsClientsToTheNextStart(t *testing.T) {
 	}
 	before := bob.say(t, id, "before")
 	for _, phone := range phones {
-		phone.reaches(logOf(id), before)
+		phone.awaitSeq(logOf(id), before)
 	}
 	must(t, s.stop())
 	for _, phone := range phones {
@@ -333,14 +333,14 @@ func TestAShutdownSendsClientsToTheNextStart(t *testing.T) {
 	last := bob.say(t, id, "after")
 	for _, phone := range phones {
 		phone.connected(2)
-		phone.reaches(logOf(id), last)
+		phone.awaitSeq(logOf(id), last)
 		phone.alwaysRecovered(logOf(id))
 	}
 }
 
 // A counter counts events that tests wait for.
 type counter struct {
-	changing
+	condition
 	n int
 }
 
@@ -349,6 +349,6 @@ func (c *counter) add() { c.change(func() { c.n++ }) }
 func (c *counter) reach(t testing.TB, n int) {
 	t.Helper()
 	if !c.await(func() bool { return c.n >= n }) {
-		t.Fatalf("there were fewer than %d within %v", n, patience)
+		t.Fatalf("there were fewer than %d within %v", n, waitTimeout)
 	}
 }

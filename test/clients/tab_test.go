@@ -14,10 +14,10 @@ type tab struct {
 	contents string // id of its storage and connections
 	session  string
 
-	changing // guards what is below
-	loaded   bool
-	lost     error    // why the page has ended
-	console  []string // errors and warnings of the page
+	condition // guards what is below
+	loaded    bool
+	lost      error    // why the page has ended
+	console   []string // errors and warnings of the page
 }
 
 // open opens an empty tab.
@@ -138,7 +138,7 @@ func (p *tab) visit(ctx context.Context, url string) error {
 		return fmt.Errorf("%s: %s", url, gone.Error)
 	}
 	if !p.await(func() bool { return p.loaded || p.lost != nil }) {
-		return fmt.Errorf("%s is not there after %v", url, patience)
+		return fmt.Errorf("%s is not there after %v", url, waitTimeout)
 	}
 	return p.lost
 }

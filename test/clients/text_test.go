@@ -55,9 +55,9 @@ func normal(t testing.TB, o object) object {
 	return n
 }
 
-func TestANewlineInEveryStringPoisonsNothing(t *testing.T) {
+func TestContent_NewlinesDoNotBreakFraming(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	for _, d := range dialects {
 		t.Run(d.name, func(t *testing.T) {
 			pair := s.people(plain, "ann", "bob")
@@ -69,7 +69,7 @@ func TestANewlineInEveryStringPoisonsNothing(t *testing.T) {
 			for i, each := range dialects {
 				hears = append(hears, bob.device(t, fmt.Sprintf("phone-%d", i), each))
 			}
-			if _, err := phone.call(within(t), "Groups.Create", object{"request_id": "no", "name": nasty}); !isRefusal(err, "invalid") {
+			if _, err := phone.call(timeoutContext(t), "Groups.Create", object{"request_id": "no", "name": nasty}); !isRefusal(err, "invalid") {
 				t.Errorf("a name of several lines: %v, want it refused as invalid", err)
 			}
 			id := phone.ask("Groups.Create", object{"request_id": "a\nb", "name": "\"漢\" </script>", "announcement": lines, "join_rule": "OPEN"}).number(t, "conversation_id")
@@ -87,7 +87,7 @@ func TestANewlineInEveryStringPoisonsNothing(t *testing.T) {
 			}
 			last := phone.say(id, "and then")
 			for _, dev := range append(hears, phone) {
-				dev.reaches(logOf(id), last)
+				dev.awaitSeq(logOf(id), last)
 				for _, e := range dev.messagesOf(id) {
 					if want := sent[e.Seq]; want != nil && !reflect.DeepEqual(e.Body.at("content"), map[string]any(want)) {
 						t.Errorf("%s heard %q, want %q", dev, e.Body, want)
@@ -104,9 +104,9 @@ func TestANewlineInEveryStringPoisonsNothing(t *testing.T) {
 
 // The server relays messages of a type that it does not know. In protobuf they arrive
 // unchanged; clients that use JSON still receive the messages after them.
-func TestAnUnknownTypeOfMessageIsRelayed(t *testing.T) {
+func TestContent_UnknownTypeIsRelayed(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	pair := s.people(plain, "ann", "bob")
 	ann, bob := pair[0], pair[1]
 	id := ann.direct(t, bob)
@@ -118,10 +118,10 @@ func TestAnUnknownTypeOfMessageIsRelayed(t *testing.T) {
 
 	hears, reads := bob.device(t, "proto", speaksProto), bob.device(t, "json", speaksJSON)
 	phone := ann.device(t, "phone", speaksProto)
-	reply, err := phone.callBytes(within(t), "Messages.Send", body)
+	reply, err := phone.callBytes(timeoutContext(t), "Messages.Send", body)
 	must(t, err)
 	seq := reply.number(t, "seq")
-	hears.reaches(logOf(id), seq)
+	hears.awaitSeq(logOf(id), seq)
 	var e pb.Event
 	var sent pb.MessageSent
 	must(t, proto.Unmarshal(hears.raw(logOf(id)), &e))
@@ -129,16 +129,16 @@ func TestAnUnknownTypeOfMessageIsRelayed(t *testing.T) {
 	if got := sent.Content.ProtoReflect().GetUnknown(); string(got) != string(newer) {
 		t.Errorf("relayed %x, want %x", got, newer)
 	}
-	reads.reaches(logOf(id), seq)
-	reads.reaches(logOf(id), ann.say(t, id, "next"))
+	reads.awaitSeq(logOf(id), seq)
+	reads.awaitSeq(logOf(id), ann.say(t, id, "next"))
 }
 
 // Many messages of nearly the largest size are sent at the same time. Nobody misses
 // one, and pages do not exceed their limits.
-func TestABurstOfLargeMessagesArrives(t *testing.T) {
+func TestContent_BurstOfLargeMessagesArrives(t *testing.T) {
 	t.Parallel()
 	const senders, each = 6, 30
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	all := s.people(plain, "ann", "bob", "cat")
 	ann, bob, cat := all[0], all[1], all[2]
 	id := ann.group(t, nil, bob, cat)
@@ -153,7 +153,7 @@ func TestABurstOfLargeMessagesArrives(t *testing.T) {
 			d := devices[n%len(devices)]
 			for i := range each {
 				content := object{"custom": object{"type": fmt.Sprintf("%d-%d", n, i), "data": data}}
-				if _, err := d.insist(within(t), "Messages.Send", object{"conversation_id": id, "request_id": fmt.Sprintf("%d-%d", n, i), "content": content}); err != nil {
+				if _, err := d.sendWithRetry(timeoutContext(t), "Messages.Send", object{"conversation_id": id, "request_id": fmt.Sprintf("%d-%d", n, i), "content": content}); err != nil {
 					done <- err
 					return
 				}
@@ -170,7 +170,7 @@ func TestABurstOfLargeMessagesArrives(t *testing.T) {
 		t.Errorf("history has %d messages, want %d", len(history), senders*each+1)
 	}
 	for _, d := range devices {
-		d.reaches(logOf(id), last)
+		d.awaitSeq(logOf(id), last)
 		same(t, d.String(), d.messagesOf(id), history)
 	}
 }

@@ -15,32 +15,32 @@ import (
 	"time"
 )
 
-// A door is one way to call methods: a protocol with an encoding.
-type door struct {
+// A transport is one way to call methods: a protocol with an encoding.
+type transport struct {
 	name string
 	call func(t *testing.T, who *person, method string, req object) (object, error)
 }
 
-// doors returns all of them. A person has one device per door, so that only the doors
+// transports returns all of them. A person has one device per door, so that only the doors
 // differ.
-func doors() []door {
-	all := []door{
+func transports() []transport {
+	all := []transport{
 		{"http json", overHTTP(asJSON)},
 		{"http protobuf", overHTTP(asProto)},
 	}
 	for _, d := range dialects {
 		phones := map[string]*device{}
-		all = append(all, door{"socket " + d.name, func(t *testing.T, who *person, method string, req object) (object, error) {
+		all = append(all, transport{"socket " + d.name, func(t *testing.T, who *person, method string, req object) (object, error) {
 			if phones[who.id] == nil {
 				phones[who.id] = who.device(t, "phone", d)
 			}
-			return phones[who.id].call(within(t), method, req)
+			return phones[who.id].call(timeoutContext(t), method, req)
 		}})
 	}
 	return all
 }
 
-func overHTTP(c coding) func(*testing.T, *person, string, object) (object, error) {
+func overHTTP(c codec) func(*testing.T, *person, string, object) (object, error) {
 	return func(t *testing.T, who *person, method string, req object) (object, error) {
 		return who.server.post(who.token(t, "phone"), method, req, c)
 	}
@@ -50,7 +50,7 @@ func overHTTP(c coding) func(*testing.T, *person, string, object) (object, error
 // runs, so that the results of different doors can be compared. For an error it
 // contains the code and the sentence, after checking that the numeric code is the right
 // one for the door.
-func outcome(t *testing.T, w *world, reply object, err error) string {
+func outcome(t *testing.T, w *fixture, reply object, err error) string {
 	t.Helper()
 	if err == nil {
 		for _, name := range []string{"members", "read"} { // These lists are ordered by the users' numbers.
@@ -76,9 +76,9 @@ func outcome(t *testing.T, w *world, reply object, err error) string {
 	return r.Code + " " + w.anonymous(r.Detail)
 }
 
-// A world is a new group, with one person in each role that the rules distinguish. Each
+// A fixture is a new group, with one person in each role that the rules distinguish. Each
 // door gets its own.
-type world struct {
+type fixture struct {
 	people map[string]*person
 	group  uint64
 	room   uint64
@@ -89,9 +89,9 @@ type world struct {
 // roles are the people of a world, in the order of the table below.
 var roles = []string{"owner", "admin", "member", "former", "stranger"}
 
-func newWorld(t *testing.T, s *server) *world {
+func newFixture(t *testing.T, s *server) *fixture {
 	t.Helper()
-	w := &world{people: map[string]*person{}, seqs: map[string]uint64{}}
+	w := &fixture{people: map[string]*person{}, seqs: map[string]uint64{}}
 	for i, p := range s.people(plain, roles...) {
 		w.people[roles[i]] = p
 		p.device(t, "desktop", speaksJSON) // Otherwise some doors would show them as online, and others as away.
@@ -115,10 +115,10 @@ func newWorld(t *testing.T, s *server) *world {
 }
 
 // anonymous replaces the values that differ between worlds.
-func (w *world) anonymous(s string) string {
-	replace := []string{fmt.Sprint(w.group), "GROUP", fmt.Sprint(w.room), "ROOM", fmt.Sprint(w.direct), "DIRECT"}
-	for _, role := range slices.Sorted(maps.Keys(w.people)) {
-		replace = append(replace, w.people[role].id, role)
+func (f *fixture) anonymous(s string) string {
+	replace := []string{fmt.Sprint(f.group), "GROUP", fmt.Sprint(f.room), "ROOM", fmt.Sprint(f.direct), "DIRECT"}
+	for _, role := range slices.Sorted(maps.Keys(f.people)) {
+		replace = append(replace, f.people[role].id, role)
 	}
 	s = strings.NewReplacer(replace...).Replace(s)
 	return times.ReplaceAllString(s, "TIME")
@@ -127,27 +127,27 @@ func (w *world) anonymous(s string) string {
 // times matches Unix times in milliseconds, which always differ.
 var times = regexp.MustCompile(`\b1[0-9]{12}\b`)
 
-// A trial is a call that each of roles makes, with the expected codes in the same
+// A accessCase is a call that each of roles makes, with the expected codes in the same
 // order.
-type trial struct {
+type accessCase struct {
 	method string
-	req    func(w *world, caller string) object
+	req    func(w *fixture, caller string) object
 	want   string
 }
 
 // trials contains every method that names a conversation. A test compares it with the
 // server's own list of methods.
-var trials = []trial{
+var trials = []accessCase{
 	{"Groups.Get", of(nil), "ok ok ok not_found not_found"},
 	{"Groups.Members", of(nil), "ok ok ok not_found not_found"},
 	{"Messages.History", of(nil), "ok ok ok ok not_found"},
 	{"Messages.Send", of(object{"content": text("hi")}), "ok ok ok not_found not_found"},
 	{"Messages.Edit", about("edit", object{"content": text("changed")}), "ok denied denied not_found not_found"},
 	{"Messages.Revoke", about("revoke", nil), "ok ok denied denied not_found"},
-	{"Messages.Delete", func(w *world, caller string) object {
+	{"Messages.Delete", func(w *fixture, caller string) object {
 		return object{"conversation_id": w.group, "seqs": []uint64{w.seqs["delete "+caller]}}
 	}, "ok ok ok ok not_found"},
-	{"Messages.Forward", func(w *world, caller string) object {
+	{"Messages.Forward", func(w *fixture, caller string) object {
 		return object{"conversation_id": w.group, "seqs": []uint64{w.seqs["edit "+caller]}, "to_conversation_id": w.group}
 	}, "ok ok ok not_found not_found"},
 	{"Reactions.React", about("edit", object{"emoji": []string{"👍"}}), "ok ok ok not_found not_found"},
@@ -166,7 +166,7 @@ var trials = []trial{
 	{"Receipts.Readers", about("edit", nil), "ok denied denied not_found not_found"},
 	{"Polls.Create", of(object{"question": "where?", "options": []string{"here"}}), "ok ok ok not_found not_found"},
 	{"Polls.Vote", poll(object{"options": []uint32{1}}), "ok ok ok not_found not_found"},
-	{"Polls.List", func(w *world, _ string) object {
+	{"Polls.List", func(w *fixture, _ string) object {
 		return object{"conversation_id": w.group, "seqs": []uint64{w.seqs["poll"]}}
 	}, "ok ok ok ok not_found"},
 	{"Polls.Voters", poll(nil), "ok ok ok not_found not_found"},
@@ -256,7 +256,7 @@ var trials = []trial{
 	{"Channels.Change", of(object{"signatures": true}), "invalid invalid invalid not_found not_found"},
 	{"Channels.View", about("edit", nil), "invalid invalid invalid not_found not_found"},
 	{"Channels.Views", of(object{"seqs": []uint64{3}}), "invalid invalid invalid not_found not_found"},
-	{"Groups.InviteAll", func(w *world, caller string) object {
+	{"Groups.InviteAll", func(w *fixture, caller string) object {
 		return object{"conversation_id": w.group, "via": w.group}
 	}, "invalid invalid invalid not_found not_found"},
 	{"People.Get", of(nil), "ok ok ok ok ok"},
@@ -268,7 +268,7 @@ var trials = []trial{
 	{"Dialogs.SetHidden", of(object{"hidden": false}), "ok ok ok not_found not_found"},
 	{"Dialogs.SetDraft", of(object{"text": "well"}), "ok ok ok not_found not_found"},
 	{"Dialogs.MarkUnread", of(object{"unread": true}), "ok ok ok not_found not_found"},
-	{"Groups.CreateRole", func(w *world, caller string) object { return object{"conversation_id": w.group, "name": caller} }, "ok ok denied not_found not_found"},
+	{"Groups.CreateRole", func(w *fixture, caller string) object { return object{"conversation_id": w.group, "name": caller} }, "ok ok denied not_found not_found"},
 	{"Groups.ChangeRole", of(object{"role_id": 1, "name": "singer"}), "ok ok denied not_found not_found"},
 	{"Groups.AssignRoles", toward("member", object{"give": []int{1}}), "ok ok denied not_found not_found"},
 	{"Groups.DeleteRole", of(object{"role_id": 2}), "ok not_found denied not_found not_found"},
@@ -286,7 +286,7 @@ var trials = []trial{
 	{"Groups.AdminLog", of(object{"whats": []string{"RESTRICTED"}}), "ok ok denied not_found not_found"},
 	{"Groups.Change", of(object{"name": "renamed"}), "ok ok denied not_found not_found"},
 	{"Groups.SetRole", toward("member", object{"role": "MEMBER"}), "ok denied denied not_found not_found"},
-	{"Groups.Invite", func(w *world, caller string) object {
+	{"Groups.Invite", func(w *fixture, caller string) object {
 		return object{"conversation_id": w.group, "user_ids": []string{w.people["stranger"].id}}
 	}, "ok ok ok not_found not_found"},
 	{"Groups.Decline", of(nil), "not_found not_found not_found not_found ok"},
@@ -294,7 +294,7 @@ var trials = []trial{
 	{"Groups.Remove", toward("owner", nil), "invalid denied denied not_found not_found"},
 	{"Groups.Bans", of(nil), "ok ok denied not_found not_found"},
 	{"Groups.Unban", toward("stranger", nil), "ok ok denied not_found not_found"},
-	{"Groups.Leave", func(w *world, caller string) object {
+	{"Groups.Leave", func(w *fixture, caller string) object {
 		if caller == "owner" { // They stay to dissolve the group.
 			return object{"conversation_id": w.direct}
 		}
@@ -302,7 +302,7 @@ var trials = []trial{
 	}, "invalid ok ok not_found not_found"},
 	{"Groups.Dissolve", of(nil), "ok not_found not_found not_found not_found"},
 	{"Directs.Decline", request, "ok not_found not_found denied not_found"},
-	{"Directs.Open", func(w *world, caller string) object {
+	{"Directs.Open", func(w *fixture, caller string) object {
 		whom := map[string]string{"owner": "former", "former": "owner"}[caller]
 		return object{"user_id": w.people[cmp.Or(whom, caller)].id}
 	}, "ok invalid invalid ok invalid"},
@@ -313,42 +313,42 @@ var trials = []trial{
 	{"Directs.Clear", request, "ok not_found not_found ok not_found"},
 }
 
-func request(w *world, _ string) object { return object{"conversation_id": w.direct} }
+func request(w *fixture, _ string) object { return object{"conversation_id": w.direct} }
 
-func inRoom(req func(*world, string) object) func(*world, string) object {
-	return func(w *world, caller string) object {
+func inRoom(req func(*fixture, string) object) func(*fixture, string) object {
+	return func(w *fixture, caller string) object {
 		changed := req(w, caller)
 		changed["conversation_id"] = w.room
 		return changed
 	}
 }
 
-func of(more object) func(*world, string) object {
-	return func(w *world, _ string) object {
+func of(more object) func(*fixture, string) object {
+	return func(w *fixture, _ string) object {
 		req := object{"conversation_id": w.group}
 		maps.Copy(req, more)
 		return req
 	}
 }
 
-func about(what string, more object) func(*world, string) object {
-	return func(w *world, caller string) object {
+func about(what string, more object) func(*fixture, string) object {
+	return func(w *fixture, caller string) object {
 		req := of(more)(w, caller)
 		req["seq"] = w.seqs[what+" "+caller]
 		return req
 	}
 }
 
-func poll(more object) func(*world, string) object {
-	return func(w *world, _ string) object {
+func poll(more object) func(*fixture, string) object {
+	return func(w *fixture, _ string) object {
 		req := of(more)(w, "")
 		req["seq"] = w.seqs["poll"]
 		return req
 	}
 }
 
-func toward(whom string, more object) func(*world, string) object {
-	return func(w *world, caller string) object {
+func toward(whom string, more object) func(*fixture, string) object {
+	return func(w *fixture, caller string) object {
 		req := of(more)(w, caller)
 		req["user_id"] = w.people[whom].id
 		return req
@@ -356,12 +356,12 @@ func toward(whom string, more object) func(*world, string) object {
 }
 
 // The rules, the replies and the sentences are the same at every door.
-func TestEveryDoorHasTheSameRulesAndAnswers(t *testing.T) {
+func TestTransports_ShareRulesAndReplies(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	var first []string
-	for _, d := range doors() {
-		w := newWorld(t, s)
+	for _, d := range transports() {
+		w := newFixture(t, s)
 		var outcomes []string
 		for _, trial := range trials {
 			var got []string
@@ -395,9 +395,9 @@ func compare(t *testing.T, name string, outcomes []string, first *[]string) {
 }
 
 // Invalid requests are refused with the same sentences.
-func TestEveryDoorRefusesTheSameMistakes(t *testing.T) {
+func TestTransports_RejectSameRequests(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	mistakes := []struct {
 		method string
 		req    object
@@ -419,8 +419,8 @@ func TestEveryDoorRefusesTheSameMistakes(t *testing.T) {
 		{"Dialogs.Joined", object{}, "unsupported"},
 	}
 	var first []string
-	for _, d := range doors() {
-		w := &world{people: map[string]*person{"me": s.people(plain, "me")[0]}}
+	for _, d := range transports() {
+		w := &fixture{people: map[string]*person{"me": s.people(plain, "me")[0]}}
 		var outcomes []string
 		for _, m := range mistakes {
 			reply, err := d.call(t, w.people["me"], m.method, m.req)
@@ -435,14 +435,14 @@ func TestEveryDoorRefusesTheSameMistakes(t *testing.T) {
 }
 
 // These bytes are not a request at all.
-func TestEveryDoorRefusesTheSameBytes(t *testing.T) {
+func TestTransports_RejectSameBytes(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	me := s.people(plain, "me")[0]
 	token := me.token(t, "phone")
 	phones := map[string]*device{"json": me.device(t, "phone", speaksJSON), "proto": me.device(t, "phone", speaksProto)}
 	for _, m := range []struct {
-		coding       coding
+		coding       codec
 		method, body string
 		code         string
 	}{
@@ -460,10 +460,10 @@ func TestEveryDoorRefusesTheSameBytes(t *testing.T) {
 		{asProto, "Messages.Send", "\x12\x02\xff\xfe", "invalid"},
 		{asProto, "No.Such", "", "unsupported"},
 	} {
-		w := &world{people: map[string]*person{"me": me}}
+		w := &fixture{people: map[string]*person{"me": me}}
 		reply, err := s.postBytes(token, m.method, []byte(m.body), m.coding, nil)
 		web := outcome(t, w, reply, err)
-		reply, err = phones[m.coding.name].callBytes(within(t), m.method, []byte(m.body))
+		reply, err = phones[m.coding.name].callBytes(timeoutContext(t), m.method, []byte(m.body))
 		socket := outcome(t, w, reply, err)
 		if web != socket || !strings.HasPrefix(web, m.code) {
 			t.Errorf("%s %q: over HTTP %q, over a socket %q, want %s twice", m.method, m.body, web, socket, m.code)
@@ -475,9 +475,9 @@ func TestEveryDoorRefusesTheSameBytes(t *testing.T) {
 }
 
 // trials must contain every method that names a conversation.
-func TestEveryMethodOfAConversationIsInTheTable(t *testing.T) {
+func TestTransports_CoverEveryConversationMethod(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	status, _, body := get(t, s.url("/v1/"))
 	if status != http.StatusOK {
 		t.Fatalf("GET /v1/: status %d", status)
@@ -520,13 +520,13 @@ func methodsOf(t *testing.T, page []byte) map[string][]string {
 }
 
 // A conversation that was written through all doors in turn reads the same at each.
-func TestEveryDoorReadsTheSameConversation(t *testing.T) {
+func TestTransports_ReadSameConversation(t *testing.T) {
 	t.Parallel()
-	s := everybody.node(t)
+	s := defaultServer.node(t)
 	pair := s.people(plain, "ann", "bob")
 	ann, bob := pair[0], pair[1]
 	id := ann.direct(t, bob)
-	all := doors()
+	all := transports()
 	for i, d := range all {
 		_, err := d.call(t, ann, "Messages.Send", object{"conversation_id": id, "content": text(d.name)})
 		must(t, err)

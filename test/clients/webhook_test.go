@@ -24,9 +24,9 @@ const (
 type receiver struct {
 	address string
 
-	changing // guards what is below
-	got      []delivery
-	faults   []string
+	condition // guards what is below
+	got       []delivery
+	faults    []string
 }
 
 // A delivery is what the program prints for each verified request.
@@ -123,7 +123,7 @@ func (r *receiver) reaches(t testing.TB, conversation, seq uint64) []delivery {
 		}
 	})
 	if !arrived {
-		t.Fatalf("event %d did not arrive in %v; only %v", seq, patience, all)
+		t.Fatalf("event %d did not arrive in %v; only %v", seq, waitTimeout, all)
 	}
 	return all
 }
@@ -164,7 +164,7 @@ func kinds(all []delivery) string {
 // The receiver is down while people write, edit and revoke, and for a moment the server
 // is down, too. When both are running again, all events arrive, signed and in order.
 // The content of a message that was revoked in the meantime is never sent.
-func TestAWebhookHearsEverythingInOrderOnceItIsThere(t *testing.T) {
+func TestWebhook_DeliversInOrderAfterOutage(t *testing.T) {
 	t.Parallel()
 	requireNode(t)
 	r := newReceiver(t)
@@ -227,7 +227,7 @@ func TestAWebhookHearsEverythingInOrderOnceItIsThere(t *testing.T) {
 	}
 }
 
-func TestTheReceiverOfTheGuideRefusesForgeries(t *testing.T) {
+func TestWebhook_GuideReceiverRejectsForgeries(t *testing.T) {
 	t.Parallel()
 	requireNode(t)
 	program, err := os.ReadFile("npm/receiver.mjs")

@@ -28,7 +28,7 @@ type Comparison struct {
 	Machine []result.Setting `json:"machine"`
 	Loads   []Load           `json:"loads"`
 	Entries []*Entry         `json:"servers"`
-	Skipped []Skipped        `json:"skipped,omitempty"`
+	Skipped []SkippedServer  `json:"skipped,omitempty"`
 }
 
 // An Entry is a server that takes part.
@@ -39,8 +39,8 @@ type Entry struct {
 	Outcomes map[string]*Outcome `json:"loads"`            // by the key of a load; none for one that it cannot serve
 }
 
-// Skipped is a server that is not installed.
-type Skipped struct {
+// SkippedServer is a server that is not installed.
+type SkippedServer struct {
 	Name string `json:"name"`
 	Why  string `json:"why"`
 }
@@ -65,8 +65,8 @@ type Spread struct {
 	High   float64     `json:"high"`
 }
 
-// patience is how much longer than its plan a round may take: to start a server, to connect, and to wait for what is lost.
-const patience = 4 * time.Minute
+// roundTimeout is how much longer than its plan a round may take: to start a server, to connect, and to wait for what is lost.
+const roundTimeout = 4 * time.Minute
 
 // Run compares those of the servers that are installed. Their stores are below dir, and progress gets a line for each run. It fails only if
 // it is interrupted, or if there is nobody to compare.
@@ -78,7 +78,7 @@ func Run(ctx context.Context, kinds []servers.Kind, loads []Load, dir string, pr
 	c.Machine = append(c.Machine, result.Setting{Name: "file system", Value: machine.Disk(cmp.Or(dir, os.TempDir()))})
 	for _, k := range kinds {
 		if version, err := k.Version(ctx); err != nil {
-			c.Skipped = append(c.Skipped, Skipped{k.Name, err.Error()})
+			c.Skipped = append(c.Skipped, SkippedServer{k.Name, err.Error()})
 			fmt.Fprintf(progress, "%s is skipped: %v\n", k.Name, err)
 		} else {
 			c.Entries = append(c.Entries, &Entry{Kind: k, Version: version, Outcomes: map[string]*Outcome{}})
@@ -125,14 +125,14 @@ func (e *Entry) round(ctx context.Context, l Load, dir string) string {
 	if e.Outcomes[l.Key] = o; o.err != nil {
 		return ""
 	}
-	began, before := time.Now(), machine.TakeCensus()
+	began, before := time.Now(), machine.TakeSnapshot()
 	report, err := e.measure(ctx, l, dir)
 	if err != nil {
 		*o = Outcome{Failed: fmt.Sprintf("round %d: %s", len(o.Rounds)+1, oneLine(err)), err: err}
 		return "failed: " + oneLine(err)
 	}
-	var use machine.Use
-	use.Add(before, machine.TakeCensus(), nil)
+	var use machine.CPUUsage
+	use.Add(before, machine.TakeSnapshot(), nil)
 	figures := report.Figures()
 	o.Rounds, o.Warnings = append(o.Rounds, figures), append(o.Warnings, use.Warnings()...)
 	o.Medians, e.Commit = medians(o.Rounds), report.Versions.Commit
@@ -147,9 +147,9 @@ func (e *Entry) round(ctx context.Context, l Load, dir string) string {
 
 func (e *Entry) measure(ctx context.Context, l Load, dir string) (report *loadtest.Report, err error) {
 	plan := l.plan
-	ctx, cancel := context.WithTimeoutCause(ctx, plan.Duration+2*plan.Warmup+patience, exit.Errorf(exit.Server, "the run has not ended in time"))
+	ctx, cancel := context.WithTimeoutCause(ctx, plan.Duration+2*plan.Warmup+roundTimeout, exit.Errorf(exit.Server, "the run has not ended in time"))
 	defer cancel()
-	running, err := e.Start(ctx, servers.Needs{Dir: dir, Connections: l.people(), Idle: plan.Connections > 0})
+	running, err := e.Start(ctx, servers.Options{Dir: dir, Connections: l.people(), Idle: plan.Connections > 0})
 	if err != nil {
 		return nil, exit.With(exit.Server, err)
 	}
@@ -158,7 +158,7 @@ func (e *Entry) measure(ctx context.Context, l Load, dir string) (report *loadte
 	if err == nil && plan.Connections == 0 && (report.Acked != report.Sent || report.E2EP50Ms == nil) {
 		err = exit.Errorf(exit.Server, "the server has stalled: it has acknowledged %d of %d messages, and maybe none in time", report.Acked, report.Sent)
 	}
-	return report, errors.Join(running.Server.Blame(ctx, err), running.Stop())
+	return report, errors.Join(running.Server.Diagnose(ctx, err), running.Stop())
 }
 
 // medians returns the spread of each figure that all rounds have.

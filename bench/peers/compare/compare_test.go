@@ -26,9 +26,9 @@ func scripted(t *testing.T, script map[string][]float64, keys ...string) (c *Com
 				}
 				return "1.0", nil
 			},
-			Start: func(context.Context, servers.Needs) (*servers.Running, error) {
+			Start: func(context.Context, servers.Options) (*servers.Handle, error) {
 				order = append(order, key)
-				return &servers.Running{Server: &loadtest.Server{}, Stop: func() error { return nil }}, nil
+				return &servers.Handle{Server: &loadtest.Server{}, Stop: func() error { return nil }}, nil
 			},
 		})
 	}
@@ -49,7 +49,7 @@ func scripted(t *testing.T, script map[string][]float64, keys ...string) (c *Com
 	return c, order
 }
 
-func TestServersTakeTurnsAndShowMediansWithTheirSpread(t *testing.T) {
+func TestRun_InterleavesServersAndReportsMedians(t *testing.T) {
 	c, order := scripted(t, map[string][]float64{"a": {90, 20, 30}, "b": {1, 1, 1}, "c": {1, 1, 1}}, "a", "b", "c")
 	if want := strings.Fields("a b c  b c a  c a b"); !slices.Equal(order, want) {
 		t.Errorf("order = %v, want %v", order, want)
@@ -59,7 +59,7 @@ func TestServersTakeTurnsAndShowMediansWithTheirSpread(t *testing.T) {
 	}
 }
 
-func TestAPeerThatFailsHasNoFiguresAndTheOthersGoOn(t *testing.T) {
+func TestRun_ContinuesAfterPeerFailure(t *testing.T) {
 	c, _ := scripted(t, map[string][]float64{"kith": {4444, 4444, 4444}, "lossy": {7777, 0, 7777}}, "lossy", "absent", "kith")
 	for name, shown := range map[string][]byte{"Text": c.Text(), "Markdown": c.Markdown(), "SVG": c.SVG()} {
 		if s := string(shown); !strings.Contains(s, "4,444 µs") || strings.Contains(s, "7,777") || !strings.Contains(s, "failed") {
@@ -76,7 +76,7 @@ func TestAPeerThatFailsHasNoFiguresAndTheOthersGoOn(t *testing.T) {
 	}
 }
 
-func TestAFailureOfKithSetsTheExitCode(t *testing.T) {
+func TestRun_KithFailureSetsExitCode(t *testing.T) {
 	c, _ := scripted(t, map[string][]float64{"kith": {0}}, "kith")
 	if got := exit.Of(c.Err()); got != exit.Refused {
 		t.Errorf("exit code = %d, want %d", got, exit.Refused)

@@ -81,7 +81,7 @@ func (s Sizes) check() error {
 	case s.Members < 3 || s.Connections < 3 || s.Senders < 1 || s.Senders > s.Members:
 		return exit.Errorf(exit.Usage, "--members and --connections must be at least 3, and --senders from 1 to all members")
 	}
-	return loadtest.Fits(max(s.Users, s.Members, s.Connections))
+	return loadtest.CheckConnectionLimit(max(s.Users, s.Members, s.Connections))
 }
 
 func (s Sizes) direct(p loadtest.Plan, inFlight int) Load {

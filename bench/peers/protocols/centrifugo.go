@@ -29,20 +29,20 @@ const (
 // connectID is the id of the first command. Those of the messages follow it.
 const connectID = 1
 
-// Hello implements talk.Foreign.
+// Hello implements talk.PeerProtocol.
 func (c *Centrifugo) Hello() []byte {
 	return upgrade("/connection/websocket", "Sec-WebSocket-Protocol: centrifuge-protobuf\r\n")
 }
 
-// AppendMessage implements talk.Foreign.
+// AppendMessage implements talk.PeerProtocol.
 func (c *Centrifugo) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	c.request = protowire.AppendString(protowire.AppendTag(c.request[:0], publishChannel, protowire.BytesType), c.Channel)
 	c.request = protowire.AppendBytes(protowire.AppendTag(c.request, publishData, protowire.BytesType), text)
 	return c.appendCommand(dst, connectID+1+n, commandPublish)
 }
 
-// Read implements talk.Foreign.
-func (c *Centrifugo) Read(b []byte, e talk.Ear) (int, error) { return readSocket(c, b, e) }
+// Read implements talk.PeerProtocol.
+func (c *Centrifugo) Read(b []byte, e simclient.PeerHandler) (int, error) { return readSocket(c, b, e) }
 
 // appendCommand appends the frame of a command with c.request.
 func (c *Centrifugo) appendCommand(dst []byte, id uint64, kind protowire.Number) []byte {
@@ -53,12 +53,12 @@ func (c *Centrifugo) appendCommand(dst []byte, id uint64, kind protowire.Number)
 	return appendSocketFrame(dst, wire.Binary, c.command)
 }
 
-func (c *Centrifugo) opened(e talk.Ear) {
+func (c *Centrifugo) opened(e simclient.PeerHandler) {
 	c.request = protowire.AppendString(protowire.AppendTag(nil, connectToken, protowire.BytesType), c.Token)
-	e.Say(c.appendCommand(nil, connectID, commandConnect))
+	e.Send(c.appendCommand(nil, connectID, commandConnect))
 }
 
-func (c *Centrifugo) message(replies []byte, e talk.Ear) error {
+func (c *Centrifugo) message(replies []byte, e simclient.PeerHandler) error {
 	for len(replies) > 0 {
 		reply, size := protowire.ConsumeBytes(replies)
 		if size < 0 {
@@ -72,13 +72,13 @@ func (c *Centrifugo) message(replies []byte, e talk.Ear) error {
 	return nil
 }
 
-func (c *Centrifugo) reply(b []byte, e talk.Ear) error {
+func (c *Centrifugo) reply(b []byte, e simclient.PeerHandler) error {
 	if len(b) == 0 { // A ping, whose answer is an empty command.
-		e.Say(appendSocketFrame(nil, wire.Binary, []byte{0}))
+		e.Send(appendSocketFrame(nil, wire.Binary, []byte{0}))
 		return nil
 	}
 	if text := field(field(field(b, replyPush), pushPublication), publicationData); text != nil {
-		return e.Heard(text)
+		return e.Received(text)
 	}
 	switch id, _ := binary.Uvarint(field(b, replyID)); {
 	case id == 0 || field(b, replyError) != nil:

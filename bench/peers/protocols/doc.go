@@ -1,4 +1,4 @@
-// Package protocols has the client's side of each peer's protocol, as a talk.Foreign. It does no I/O.
+// Package protocols has the client's side of each peer's protocol, as a talk.PeerProtocol. It does no I/O.
 //
 // Each has only what a load needs: to sign in, to join one conversation, to send, and to answer what the server demands of every
 // client. The makers' own clients would cost more than most of the servers, on the same processors. So frames are read in place, and a

@@ -39,7 +39,7 @@ const (
 // packetID returns the id of the nth message. It has two bytes and is never 0.
 func packetID(n uint64) uint16 { return uint16(n%0xFFFF + 1) }
 
-// Hello implements talk.Foreign. The subscription need not wait for the answer to the login.
+// Hello implements talk.PeerProtocol. The subscription need not wait for the answer to the login.
 func (m *MQTT) Hello() []byte {
 	connect := append(appendString(nil, "MQTT"), mqttVersion, mqttCleanStart, 0, 0) // No pings.
 	connect = appendString(append(connect, 3, mqttReceiveMaximum, 0xFF, 0xFF), m.Name)
@@ -47,14 +47,14 @@ func (m *MQTT) Hello() []byte {
 	return append(packet(mqttConnect, connect), packet(mqttSubscribe, subscribe)...)
 }
 
-// AppendMessage implements talk.Foreign.
+// AppendMessage implements talk.PeerProtocol.
 func (m *MQTT) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	dst = appendString(appendHead(dst, mqttPublish, 2+len(m.Topic)+2+1+len(text)), m.Topic)
 	return append(append(binary.BigEndian.AppendUint16(dst, packetID(n)), 0), text...) // No properties.
 }
 
-// Read implements talk.Foreign.
-func (m *MQTT) Read(b []byte, e talk.Ear) (int, error) {
+// Read implements talk.PeerProtocol.
+func (m *MQTT) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	first, body, n := nextPacket(b)
 	if n == 0 {
 		return 0, nil
@@ -63,10 +63,10 @@ func (m *MQTT) Read(b []byte, e talk.Ear) (int, error) {
 	case mqttPublish:
 		body.string()
 		id, properties := body.take(2), body.number(1)
-		if !body.cut && properties == 0 {
+		if !body.truncated && properties == 0 {
 			m.answer = [4]byte{mqttPublished, 2, id[0], id[1]}
-			e.Say(m.answer[:])
-			return n, e.Heard(body.rest)
+			e.Send(m.answer[:])
+			return n, e.Received(body.rest)
 		}
 	case mqttPublished: // The standard demands that these come in order. A reason may be left out.
 		if body.number(2) == uint64(packetID(m.acked)) && body.number(1) < mqttRefusals {
@@ -74,7 +74,7 @@ func (m *MQTT) Read(b []byte, e talk.Ear) (int, error) {
 			return n, e.Acked(m.acked - 1)
 		}
 	case mqttConnected:
-		if body.take(1); body.number(1) == 0 && !body.cut {
+		if body.take(1); body.number(1) == 0 && !body.truncated {
 			return n, nil
 		}
 	case mqttSubscribed:

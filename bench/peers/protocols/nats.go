@@ -27,21 +27,21 @@ const (
 
 var lineEnd = []byte("\r\n")
 
-// Hello implements talk.Foreign.
+// Hello implements talk.PeerProtocol.
 func (c *NATS) Hello() []byte {
 	return fmt.Appendf(nil, `CONNECT {"verbose":false,"pedantic":false,"protocol":1,"echo":false,"auth_token":%q}`+
 		"\r\nSUB %s %c\r\nSUB r.%s %c\r\nPING\r\n", c.Token, c.Subject, natsMessages, c.Name, natsAnswers)
 }
 
-// AppendMessage implements talk.Foreign.
+// AppendMessage implements talk.PeerProtocol.
 func (c *NATS) AppendMessage(dst []byte, _ uint64, text []byte) []byte {
 	dst = append(append(append(append(dst, "PUB "...), c.Subject...), " r."...), c.Name...)
 	dst = append(strconv.AppendInt(append(dst, ' '), int64(len(text)), 10), lineEnd...)
 	return append(append(dst, text...), lineEnd...)
 }
 
-// Read implements talk.Foreign.
-func (c *NATS) Read(b []byte, e talk.Ear) (int, error) {
+// Read implements talk.PeerProtocol.
+func (c *NATS) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	line, rest, whole := bytes.Cut(b, lineEnd)
 	if !whole {
 		return 0, nil
@@ -56,7 +56,7 @@ func (c *NATS) Read(b []byte, e talk.Ear) (int, error) {
 		_, subscription, _ := bytes.Cut(args, []byte{' '})
 		return n + int(size) + len(lineEnd), c.message(subscription, rest[:size], e)
 	case "PING":
-		e.Say([]byte("PONG\r\n"))
+		e.Send([]byte("PONG\r\n"))
 		return n, nil
 	case "PONG":
 		return n, e.Ready()
@@ -66,9 +66,9 @@ func (c *NATS) Read(b []byte, e talk.Ear) (int, error) {
 	return n, unexpected(line)
 }
 
-func (c *NATS) message(subscription, payload []byte, e talk.Ear) error {
+func (c *NATS) message(subscription, payload []byte, e simclient.PeerHandler) error {
 	if len(subscription) > 0 && subscription[0] == natsMessages {
-		return e.Heard(payload)
+		return e.Received(payload)
 	}
 	if !bytes.HasPrefix(payload, []byte(`{"stream":`)) { // A refusal begins with its error.
 		return unexpected(payload)

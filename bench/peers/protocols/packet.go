@@ -19,38 +19,38 @@ func appendString(dst []byte, s string) []byte {
 }
 
 // nextPacket splits the first packet off b. n is 0 if b does not hold a whole one.
-func nextPacket(b []byte) (first byte, content body, n int) {
+func nextPacket(b []byte) (first byte, content packetReader, n int) {
 	if len(b) < 2 {
-		return 0, body{}, 0
+		return 0, packetReader{}, 0
 	}
 	size, head := binary.Uvarint(b[1:])
 	if head <= 0 || uint64(len(b)-1-head) < size {
-		return 0, body{}, 0
+		return 0, packetReader{}, 0
 	}
 	n = 1 + head + int(size)
-	return b[0], body{rest: b[1+head : n]}, n
+	return b[0], packetReader{rest: b[1+head : n]}, n
 }
 
-// A body is read field by field. Beyond its end all fields are empty, and it is cut.
-type body struct {
-	rest []byte
-	cut  bool
+// A packetReader is read field by field. Beyond its end all fields are empty, and it is cut.
+type packetReader struct {
+	rest      []byte
+	truncated bool
 }
 
-func (b *body) take(n int) (field []byte) {
-	if n < 0 || n > len(b.rest) {
-		b.rest, b.cut = nil, true
+func (r *packetReader) take(n int) (field []byte) {
+	if n < 0 || n > len(r.rest) {
+		r.rest, r.truncated = nil, true
 		return nil
 	}
-	field, b.rest = b.rest[:n], b.rest[n:]
+	field, r.rest = r.rest[:n], r.rest[n:]
 	return field
 }
 
-func (b *body) number(size int) (n uint64) {
-	for _, c := range b.take(size) {
+func (r *packetReader) number(size int) (n uint64) {
+	for _, c := range r.take(size) {
 		n = n<<8 | uint64(c)
 	}
 	return n
 }
 
-func (b *body) string() []byte { return b.take(int(b.number(2))) }
+func (r *packetReader) string() []byte { return r.take(int(r.number(2))) }

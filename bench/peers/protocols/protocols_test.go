@@ -11,23 +11,23 @@ import (
 	"kith/loadtest/talk"
 )
 
-// A log writes down what a client does, like the files in testdata.
-type log struct{ lines []string }
+// A transcript writes down what a client does, like the files in testdata.
+type transcript struct{ lines []string }
 
-func (l *log) add(format string, args ...any) error {
-	l.lines = append(l.lines, fmt.Sprintf(format, args...))
+func (tra *transcript) add(format string, args ...any) error {
+	tra.lines = append(tra.lines, fmt.Sprintf(format, args...))
 	return nil
 }
 
-func (l *log) Say(b []byte)            { _ = l.add("client %q", b) } // It never fails.
-func (l *log) Ready() error            { return l.add("ready") }
-func (l *log) Acked(n uint64) error    { return l.add("acked %d", n) }
-func (l *log) Heard(text []byte) error { return l.add("heard %q", text) }
+func (tra *transcript) Send(b []byte)              { _ = tra.add("client %q", b) } // It never fails.
+func (tra *transcript) Ready() error               { return tra.add("ready") }
+func (tra *transcript) Acked(n uint64) error       { return tra.add("acked %d", n) }
+func (tra *transcript) Received(text []byte) error { return tra.add("heard %q", text) }
 
 // Each file is the beginning of a connection to the real server, in the version that README.md names. Its first line has the client's
 // fields. The test plays the lines "server" and "send", and the client has to produce all others.
-func TestClientsTalkAsTheyDidWithTheRealServers(t *testing.T) {
-	for name, client := range map[string]talk.Foreign{
+func TestClients_MatchRecordedSessions(t *testing.T) {
+	for name, client := range map[string]simclient.PeerProtocol{
 		"centrifugo": &Centrifugo{}, "ejabberd": &XMPP{}, "ejabberd-room": &XMPP{}, "mosquitto": &MQTT{}, "nats": &NATS{},
 		"tinode": &Tinode{}, "wukongim": &WuKong{}, "wukongim-group": &WuKong{},
 	} {
@@ -48,9 +48,9 @@ func TestClientsTalkAsTheyDidWithTheRealServers(t *testing.T) {
 }
 
 // play gives the client each frame of the server byte by byte, as a slow network would.
-func play(t *testing.T, client talk.Foreign, recording string) string {
-	l, sent := &log{}, uint64(0)
-	l.Say(client.Hello())
+func play(t *testing.T, client simclient.PeerProtocol, recording string) string {
+	l, sent := &transcript{}, uint64(0)
+	l.Send(client.Hello())
 	for line := range strings.SplitSeq(recording, "\n") {
 		verb, quoted, _ := strings.Cut(line, " ")
 		if verb != "send" && verb != "server" {
@@ -61,7 +61,7 @@ func play(t *testing.T, client talk.Foreign, recording string) string {
 			t.Fatalf("%s: %v", line, err)
 		}
 		if l.lines = append(l.lines, line); verb == "send" {
-			l.Say(client.AppendMessage(nil, sent, []byte(b)))
+			l.Send(client.AppendMessage(nil, sent, []byte(b)))
 			sent++
 			continue
 		}
@@ -77,10 +77,10 @@ func play(t *testing.T, client talk.Foreign, recording string) string {
 	return strings.Join(l.lines, "\n")
 }
 
-func TestARefusalIsNoAcknowledgement(t *testing.T) {
+func TestClients_RefusalIsNotAck(t *testing.T) {
 	socket := func(op byte, payload string) string { return string([]byte{0x80 | op, byte(len(payload))}) + payload }
 	for name, c := range map[string]struct {
-		client talk.Foreign
+		client simclient.PeerProtocol
 		frame  string
 	}{
 		"NATS, a full stream":     {&NATS{}, "MSG r.a 2 22\r\n{\"error\":{\"code\":503}}\r\n"},
@@ -99,15 +99,15 @@ func TestARefusalIsNoAcknowledgement(t *testing.T) {
 		"XMPP, a wrong password":  {&XMPP{}, "<failure xmlns='urn:ietf:params:xml:ns:xmpp-sasl'><not-authorized/></failure>"},
 		"XMPP, the end of it all": {&XMPP{}, "</stream:stream>"},
 	} {
-		l := &log{}
+		l := &transcript{}
 		if _, err := c.client.Read([]byte(c.frame), l); err == nil || l.lines != nil {
 			t.Errorf("%s: Read = %v and did %q, want only an error", name, err, l.lines)
 		}
 	}
 }
 
-func TestWuKongsMessagesAreSortedAndNoneIsHidden(t *testing.T) {
-	w, l := &WuKong{}, &log{}
+func TestWuKong_ReordersWithoutHidingMessages(t *testing.T) {
+	w, l := &WuKong{}, &transcript{}
 	w.Hello()
 	for _, text := range strings.Fields("a2 a1 b0 a2 a0 a1") {
 		if err := w.inOrder([]byte(text[:1]), number([]byte(text[1:])), []byte(text), l); err != nil {

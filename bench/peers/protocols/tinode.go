@@ -20,10 +20,10 @@ type Tinode struct {
 // TinodeHi is the first request on each connection.
 const TinodeHi = `{"hi":{"id":"hi","ver":"0.25"}}`
 
-// Hello implements talk.Foreign.
+// Hello implements talk.PeerProtocol.
 func (t *Tinode) Hello() []byte { return upgrade("/v0/channels?apikey="+t.APIKey, "") }
 
-// AppendMessage implements talk.Foreign. A sealed text has nothing that must be escaped.
+// AppendMessage implements talk.PeerProtocol. A sealed text has nothing that must be escaped.
 func (t *Tinode) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	b := strconv.AppendUint(append(t.scratch[:0], `{"pub":{"id":"`...), n, 10)
 	b = append(append(append(b, `","topic":"`...), t.Topic...), `","noecho":true,"content":"`...)
@@ -31,23 +31,23 @@ func (t *Tinode) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	return appendSocketFrame(dst, wire.Text, t.scratch)
 }
 
-// Read implements talk.Foreign.
-func (t *Tinode) Read(b []byte, e talk.Ear) (int, error) { return readSocket(t, b, e) }
+// Read implements talk.PeerProtocol.
+func (t *Tinode) Read(b []byte, e simclient.PeerHandler) (int, error) { return readSocket(t, b, e) }
 
-func (t *Tinode) opened(e talk.Ear) {
-	e.Say(appendSocketFrame(nil, wire.Text, []byte(TinodeHi)))
-	e.Say(appendSocketFrame(nil, wire.Text, fmt.Appendf(nil, `{"login":{"id":"login","scheme":"token","secret":%q}}`, t.Token)))
+func (t *Tinode) opened(e simclient.PeerHandler) {
+	e.Send(appendSocketFrame(nil, wire.Text, []byte(TinodeHi)))
+	e.Send(appendSocketFrame(nil, wire.Text, fmt.Appendf(nil, `{"login":{"id":"login","scheme":"token","secret":%q}}`, t.Token)))
 	t.attach(e)
 }
 
-func (t *Tinode) attach(e talk.Ear) {
-	e.Say(appendSocketFrame(nil, wire.Text, fmt.Appendf(nil, `{"sub":{"id":"sub","topic":%q}}`, t.Topic)))
+func (t *Tinode) attach(e simclient.PeerHandler) {
+	e.Send(appendSocketFrame(nil, wire.Text, fmt.Appendf(nil, `{"sub":{"id":"sub","topic":%q}}`, t.Topic)))
 }
 
 // message relies on the order in which the server writes the members of an object.
-func (t *Tinode) message(b []byte, e talk.Ear) error {
+func (t *Tinode) message(b []byte, e simclient.PeerHandler) error {
 	if bytes.HasPrefix(b, []byte(`{"data":`)) {
-		return e.Heard(between(b, `"content":"`, `"`))
+		return e.Received(between(b, `"content":"`, `"`))
 	}
 	if bytes.HasPrefix(b, []byte(`{"pres":`)) {
 		return nil

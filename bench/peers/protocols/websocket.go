@@ -28,12 +28,12 @@ func appendSocketFrame(dst []byte, op wire.Opcode, payload []byte) []byte {
 
 // A socket is a protocol on a WebSocket.
 type socket interface {
-	opened(e talk.Ear)
-	message(payload []byte, e talk.Ear) error
+	opened(e simclient.PeerHandler)
+	message(payload []byte, e simclient.PeerHandler) error
 }
 
-// readSocket is talk.Foreign's Read for such a protocol.
-func readSocket(s socket, b []byte, e talk.Ear) (int, error) {
+// readSocket is talk.PeerProtocol's Read for such a protocol.
+func readSocket(s socket, b []byte, e simclient.PeerHandler) (int, error) {
 	if bytes.HasPrefix(b, []byte("H")) { // No frame begins like that.
 		head, _, whole := bytes.Cut(b, []byte("\r\n\r\n"))
 		if !whole {
@@ -45,12 +45,12 @@ func readSocket(s socket, b []byte, e talk.Ear) (int, error) {
 		s.opened(e)
 		return len(head) + len("\r\n\r\n"), nil
 	}
-	op, payload, n := talk.ServerFrame(b)
+	op, payload, n := simclient.ServerFrame(b)
 	switch {
 	case n == 0:
 		return 0, nil
 	case op == wire.Ping:
-		e.Say(appendSocketFrame(nil, wire.Pong, payload))
+		e.Send(appendSocketFrame(nil, wire.Pong, payload))
 		return n, nil
 	case op == wire.Text || op == wire.Binary:
 		return n, s.message(payload, e)

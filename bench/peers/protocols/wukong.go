@@ -47,7 +47,7 @@ const (
 	wukongTimeBytes = 8
 )
 
-// Hello implements talk.Foreign.
+// Hello implements talk.PeerProtocol.
 func (w *WuKong) Hello() []byte {
 	w.senders = map[string]*queue{}
 	const app = 0 // the kind of device
@@ -56,7 +56,7 @@ func (w *WuKong) Hello() []byte {
 	return packet(wukongConnect<<4, body)
 }
 
-// AppendMessage implements talk.Foreign.
+// AppendMessage implements talk.PeerProtocol.
 func (w *WuKong) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	body := binary.BigEndian.AppendUint32(append(w.scratch[:0], wukongPlain), uint32(n))
 	// The server indexes a message by this string, so it must be unique, like Kith's request id.
@@ -72,8 +72,8 @@ func (w *WuKong) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	return append(append(appendHead(dst, wukongSend<<4, len(w.scratch)+len(text)), w.scratch...), text...)
 }
 
-// Read implements talk.Foreign.
-func (w *WuKong) Read(b []byte, e talk.Ear) (int, error) {
+// Read implements talk.PeerProtocol.
+func (w *WuKong) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	first, body, n := nextPacket(b)
 	if n == 0 {
 		return 0, nil
@@ -87,9 +87,9 @@ func (w *WuKong) Read(b []byte, e talk.Ear) (int, error) {
 		body.take(1 + 4)      // its kind, and when the message expires
 		name := body.string() // as AppendMessage has made it
 		id := body.take(wukongIDAndSeq)
-		if body.take(4); !body.cut { // its time
+		if body.take(4); !body.truncated { // its time
 			w.scratch = append(appendHead(w.scratch[:0], wukongReceived<<4, len(id)), id...) // Else the server repeats it.
-			e.Say(w.scratch)
+			e.Send(w.scratch)
 			return n, w.inOrder(sender, number(name[bytes.LastIndexByte(name, '-')+1:]), body.rest, e)
 		}
 	case wukongSent:
@@ -108,7 +108,7 @@ func (w *WuKong) Read(b []byte, e talk.Ear) (int, error) {
 
 // inOrder passes on the nth message of a sender, and those that have waited for it. One that comes again is passed on at once, for the
 // oracle to count.
-func (w *WuKong) inOrder(sender []byte, n uint64, text []byte, e talk.Ear) error {
+func (w *WuKong) inOrder(sender []byte, n uint64, text []byte, e simclient.PeerHandler) error {
 	q := w.senders[string(sender)]
 	if q == nil {
 		q = &queue{early: map[uint64][]byte{}}
@@ -119,12 +119,12 @@ func (w *WuKong) inOrder(sender []byte, n uint64, text []byte, e talk.Ear) error
 		return nil
 	}
 	if n != q.next {
-		return e.Heard(text)
+		return e.Received(text)
 	}
 	for ; text != nil; text = q.early[q.next] {
 		delete(q.early, q.next)
 		q.next++
-		if err := e.Heard(text); err != nil {
+		if err := e.Received(text); err != nil {
 			return err
 		}
 	}

@@ -29,13 +29,13 @@ const (
 	xmppStream = `<stream:stream to='` + XMPPDomain + `' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>`
 )
 
-// Hello implements talk.Foreign.
+// Hello implements talk.PeerProtocol.
 func (x *XMPP) Hello() []byte {
 	x.signedIn, x.own = false, fmt.Appendf(nil, "from='%s/%s'", x.To, x.Name)
 	return []byte(xmppStream)
 }
 
-// AppendMessage implements talk.Foreign. A sealed text has nothing that must be escaped.
+// AppendMessage implements talk.PeerProtocol. A sealed text has nothing that must be escaped.
 func (x *XMPP) AppendMessage(dst []byte, _ uint64, text []byte) []byte {
 	dst = append(append(dst, `<message to='`...), x.To...)
 	if x.Room {
@@ -44,8 +44,8 @@ func (x *XMPP) AppendMessage(dst []byte, _ uint64, text []byte) []byte {
 	return append(append(append(dst, `' type='chat'><body>`...), text...), `</body></message><r xmlns='urn:xmpp:sm:3'/>`...)
 }
 
-// Read implements talk.Foreign.
-func (x *XMPP) Read(b []byte, e talk.Ear) (int, error) {
+// Read implements talk.PeerProtocol.
+func (x *XMPP) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	name, tag, n := nextElement(b)
 	if n == 0 {
 		return 0, nil
@@ -60,7 +60,7 @@ func (x *XMPP) Read(b []byte, e talk.Ear) (int, error) {
 	case "a":
 		return n, x.ackUpTo(number(between(tag, "h='", "'")), e)
 	case "r":
-		e.Say(fmt.Appendf(nil, `<a xmlns='urn:xmpp:sm:3' h='%d'/>`, x.received))
+		e.Send(fmt.Appendf(nil, `<a xmlns='urn:xmpp:sm:3' h='%d'/>`, x.received))
 		return n, nil
 	}
 	return n, x.signIn(string(name), element, e)
@@ -86,7 +86,7 @@ func nextElement(b []byte) (name, tag []byte, n int) {
 	return name, tag, at + len(closing)
 }
 
-func (x *XMPP) message(tag, text []byte, e talk.Ear) error {
+func (x *XMPP) message(tag, text []byte, e simclient.PeerHandler) error {
 	x.received++
 	switch {
 	case text == nil: // The subject of a room.
@@ -94,10 +94,10 @@ func (x *XMPP) message(tag, text []byte, e talk.Ear) error {
 	case x.Room && bytes.Contains(tag, x.own):
 		return x.ackUpTo(x.acked+1, e)
 	}
-	return e.Heard(text)
+	return e.Received(text)
 }
 
-func (x *XMPP) ackUpTo(count uint64, e talk.Ear) error {
+func (x *XMPP) ackUpTo(count uint64, e simclient.PeerHandler) error {
 	for ; x.acked < count; x.acked++ {
 		if err := e.Acked(x.acked); err != nil {
 			return err
@@ -107,21 +107,21 @@ func (x *XMPP) ackUpTo(count uint64, e talk.Ear) error {
 }
 
 // signIn takes the next step towards the conversation.
-func (x *XMPP) signIn(name string, element []byte, e talk.Ear) error {
+func (x *XMPP) signIn(name string, element []byte, e simclient.PeerHandler) error {
 	switch {
 	case name == "?xml" || name == "stream:stream":
 	case name == "stream:features" && !x.signedIn:
 		secret := base64.StdEncoding.EncodeToString([]byte("\x00" + x.Name + "\x00" + x.Password))
-		e.Say(fmt.Appendf(nil, `<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>%s</auth>`, secret))
+		e.Send(fmt.Appendf(nil, `<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>%s</auth>`, secret))
 	case name == "success":
 		x.signedIn = true
-		e.Say([]byte(xmppStream))
+		e.Send([]byte(xmppStream))
 	case name == "stream:features":
-		e.Say([]byte(`<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>` + XMPPResource + `</resource></bind></iq>`))
+		e.Send([]byte(`<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>` + XMPPResource + `</resource></bind></iq>`))
 	case name == "iq" && x.Room:
-		e.Say(fmt.Appendf(nil, `<presence to='%s/%s'><x xmlns='http://jabber.org/protocol/muc'/></presence>`, x.To, x.Name))
+		e.Send(fmt.Appendf(nil, `<presence to='%s/%s'><x xmlns='http://jabber.org/protocol/muc'/></presence>`, x.To, x.Name))
 	case name == "iq":
-		e.Say([]byte(`<enable xmlns='urn:xmpp:sm:3'/>`))
+		e.Send([]byte(`<enable xmlns='urn:xmpp:sm:3'/>`))
 	case name == "enabled", name == "presence" && bytes.Contains(element, []byte("code='110'")): // The code marks one's own.
 		return e.Ready()
 	case name != "presence":

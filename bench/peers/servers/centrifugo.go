@@ -16,7 +16,7 @@ import (
 
 func centrifugo() Kind {
 	return Kind{
-		Key: "centrifugo", Name: "Centrifugo", Version: centrifugoVersion, Start: onSite(startCentrifugo),
+		Key: "centrifugo", Name: "Centrifugo", Version: centrifugoVersion, Start: withInstance(startCentrifugo),
 		SetUp: "Protobuf on WebSockets. Clients publish without a back end, and the memory engine keeps the last 100 messages of a channel. " +
 			"A token with HMAC signs in and subscribes. Senders also receive their own messages.",
 	}
@@ -41,16 +41,16 @@ const centrifugoConfig = `{
 	"channel": {"without_namespace": {"allow_publish_for_subscriber": true, "history_size": 100, "history_ttl": "300s"}}
 }`
 
-func startCentrifugo(_ context.Context, s *site) (speech, error) {
+func startCentrifugo(_ context.Context, s *instance) (clientConfig, error) {
 	ports, err := freePorts(1)
 	if err != nil {
-		return speech{}, err
+		return clientConfig{}, err
 	}
 	secret := rand.Text()
 	if err = s.write("config.json", centrifugoConfig, ports[0], secret); err == nil {
 		err = s.launch(s.command("centrifugo", "--config", "config.json"))
 	}
-	return speech{address: loopback(ports[0]), hearOwn: true, speak: func(p *talk.Person) talk.Foreign {
+	return clientConfig{address: loopback(ports[0]), hearOwn: true, newProtocol: func(p *simclient.User) simclient.PeerProtocol {
 		channel := conversationOf(p)
 		return &protocols.Centrifugo{Channel: channel, Token: jwt(secret, fmt.Sprintf(`{"sub":%q,"channels":[%q]}`, p.Name, channel))}
 	}}, err

@@ -14,7 +14,7 @@ import (
 
 func ejabberd() Kind {
 	return Kind{
-		Key: "ejabberd", Name: "ejabberd", Durable: true, Version: withPostgres(ejabberdVersion), Start: onSite(startEjabberd),
+		Key: "ejabberd", Name: "ejabberd", Durable: true, Version: withPostgres(ejabberdVersion), Start: withInstance(startEjabberd),
 		SetUp: "XMPP on TCP, with its archive in PostgreSQL, as its makers recommend. It compares a password that is stored as it is. " +
 			"It has no rosters, no presence and no limits of traffic, and its schedulers do not spin.",
 	}
@@ -65,38 +65,38 @@ modules:
 `
 
 // startEjabberd starts Erlang as ejabberdctl does, but without a name, so that it opens no ports for other nodes.
-func startEjabberd(ctx context.Context, s *site) (speech, error) {
+func startEjabberd(ctx context.Context, s *instance) (clientConfig, error) {
 	home, err := ejabberdHome()
 	if err != nil {
-		return speech{}, err
+		return clientConfig{}, err
 	}
 	db, err := s.startPostgres(ctx)
 	if err != nil {
-		return speech{}, err
+		return clientConfig{}, err
 	}
 	ports, err := freePorts(1)
 	if err != nil {
-		return speech{}, err
+		return clientConfig{}, err
 	}
 	erlang := s.command("erl", "-noinput", "+sbwt", "none", "+sbwtdcpu", "none", "+sbwtdio", "none", "-mnesia", "dir", `"mnesia"`, "-s", "ejabberd")
 	erlang.Env = append(erlang.Env, "HOME="+s.dir, "ERL_LIBS="+filepath.Dir(home), "EJABBERD_CONFIG_PATH=ejabberd.yml", "EJABBERD_LOG_PATH=ejabberd.log")
-	if err = finish(s.psql(db, "--single-transaction", "--file", ejabberdSchema)); err == nil {
+	if err = runCommand(s.psql(db, "--single-transaction", "--file", ejabberdSchema)); err == nil {
 		err = s.write("ejabberd.yml", ejabberdConfig, ports[0], db.port, s.Connections)
 	}
 	if err == nil {
 		err = s.launch(erlang)
 	}
 	password := rand.Text()
-	accounts := func(_ context.Context, people []*talk.Person) error {
+	accounts := func(_ context.Context, people []*simclient.User) error {
 		var rows strings.Builder
 		for _, p := range people {
 			fmt.Fprintf(&rows, "%s\t%s\n", p.Name, password)
 		}
 		insert := s.psql(db, "--command", "copy users (username, password) from stdin")
 		insert.Stdin = strings.NewReader(rows.String())
-		return finish(insert)
+		return runCommand(insert)
 	}
-	return speech{address: loopback(ports[0]), accounts: accounts, speak: func(p *talk.Person) talk.Foreign {
+	return clientConfig{address: loopback(ports[0]), accounts: accounts, newProtocol: func(p *simclient.User) simclient.PeerProtocol {
 		if inGroup(p) {
 			return &protocols.XMPP{Name: p.Name, Password: password, To: "group@conference." + protocols.XMPPDomain, Room: true}
 		}

@@ -28,9 +28,9 @@ const (
 	lastWordsBytes = 600
 )
 
-// A site is the folder and the processes of one peer.
-type site struct {
-	Needs
+// A instance is the folder and the processes of one peer.
+type instance struct {
+	Options
 	dir       string
 	processes []*process
 }
@@ -43,19 +43,19 @@ type process struct {
 }
 
 // command returns a command that runs in the site's folder. It does not outlive this program, and Ctrl-C does not reach it.
-func (s *site) command(program string, args ...string) *exec.Cmd {
+func (ins *instance) command(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
-	cmd.Dir, cmd.SysProcAttr = s.dir, &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.Dir, cmd.SysProcAttr = ins.dir, &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	// Kith sets this for itself, and it saves a sixth of its time. Where memory counts, Go's default is the better one.
-	if cmd.Env = os.Environ(); !s.Idle && os.Getenv("GOGC") == "" {
+	if cmd.Env = os.Environ(); !ins.Idle && os.Getenv("GOGC") == "" {
 		cmd.Env = append(cmd.Env, "GOGC=200")
 	}
 	return cmd
 }
 
 // launch starts a process. It is ended by the signal that it gets when this program dies.
-func (s *site) launch(cmd *exec.Cmd) error {
-	log, err := os.Create(filepath.Join(s.dir, filepath.Base(cmd.Path)+".out"))
+func (ins *instance) launch(cmd *exec.Cmd) error {
+	log, err := os.Create(filepath.Join(ins.dir, filepath.Base(cmd.Path)+".out"))
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (s *site) launch(cmd *exec.Cmd) error {
 		return errors.Join(err, log.Close())
 	}
 	p := &process{cmd, log.Name(), make(chan struct{})}
-	s.processes = append(s.processes, p)
+	ins.processes = append(ins.processes, p)
 	go func() { // Until the process ends; stop waits for that.
 		_ = cmd.Wait() // ProcessState says how.
 		close(p.ended)
@@ -72,25 +72,25 @@ func (s *site) launch(cmd *exec.Cmd) error {
 	return log.Close()
 }
 
-// finish runs a command to its end.
-func finish(cmd *exec.Cmd) error {
+// runCommand runs a command to its end.
+func runCommand(cmd *exec.Cmd) error {
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w: %s", filepath.Base(cmd.Path), err, lastWords(out))
+		return fmt.Errorf("%s: %w: %s", filepath.Base(cmd.Path), err, outputTail(out))
 	}
 	return nil
 }
 
-func lastWords(out []byte) []byte {
+func outputTail(out []byte) []byte {
 	return bytes.Join(bytes.Fields(out[max(len(out)-lastWordsBytes, 0):]), []byte{' '})
 }
 
-// death returns an error if a process has ended.
-func (s *site) death() error {
-	for _, p := range s.processes {
+// exitError returns an error if a process has ended.
+func (ins *instance) exitError() error {
+	for _, p := range ins.processes {
 		select {
 		case <-p.ended:
 			out, _ := os.ReadFile(p.log) // The error is useful without it.
-			return fmt.Errorf("%s has ended (%v): %s", filepath.Base(p.Path), p.ProcessState, lastWords(out))
+			return fmt.Errorf("%s has ended (%v): %s", filepath.Base(p.Path), p.ProcessState, outputTail(out))
 		default:
 		}
 	}
@@ -98,37 +98,37 @@ func (s *site) death() error {
 }
 
 // stop ends all processes, the last one first, and deletes the folder.
-func (s *site) stop() error {
-	err := s.death()
-	for _, p := range slices.Backward(s.processes) {
+func (ins *instance) stop() error {
+	err := ins.exitError()
+	for _, p := range slices.Backward(ins.processes) {
 		_ = p.Process.Signal(p.SysProcAttr.Pdeathsig)                          // It may have ended already.
 		killer := time.AfterFunc(stopTimeout, func() { _ = p.Process.Kill() }) // Likewise.
 		<-p.ended
 		killer.Stop()
 	}
-	return errors.Join(err, os.RemoveAll(s.dir))
+	return errors.Join(err, os.RemoveAll(ins.dir))
 }
 
 // write writes a file into the site's folder.
-func (s *site) write(name, format string, args ...any) error {
-	return os.WriteFile(filepath.Join(s.dir, name), fmt.Appendf(nil, format, args...), 0o600)
+func (ins *instance) write(name, format string, args ...any) error {
+	return os.WriteFile(filepath.Join(ins.dir, name), fmt.Appendf(nil, format, args...), 0o600)
 }
 
 // await asks until ready has no error. It gives up if a process ends, which stop then reports.
-func (s *site) await(ctx context.Context, ready func(context.Context) error) error {
+func (ins *instance) await(ctx context.Context, ready func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for {
 		err := ready(ctx)
-		if err == nil || s.death() != nil || ctx.Err() != nil {
+		if err == nil || ins.exitError() != nil || ctx.Err() != nil {
 			return err
 		}
 		time.Sleep(askEvery)
 	}
 }
 
-func (s *site) awaitPort(ctx context.Context, address string) error {
-	return s.await(ctx, func(ctx context.Context) error {
+func (ins *instance) awaitPort(ctx context.Context, address string) error {
+	return ins.await(ctx, func(ctx context.Context) error {
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 		if err != nil {
 			return err
@@ -169,7 +169,7 @@ func post(ctx context.Context, url string, request any) (err error) {
 	}
 	defer func() { err = errors.Join(err, resp.Body.Close()) }()
 	if body, err = io.ReadAll(io.LimitReader(resp.Body, lastWordsBytes)); resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answers %s: %s", req.URL.Path, resp.Status, lastWords(body))
+		return fmt.Errorf("%s answers %s: %s", req.URL.Path, resp.Status, outputTail(body))
 	}
 	return err
 }

@@ -15,8 +15,8 @@ import (
 	"kith/loadtest/talk"
 )
 
-func TestUsageCountsTheChildrenOfAServer(t *testing.T) {
-	s := &site{dir: t.TempDir()}
+func TestUsage_IncludesChildProcesses(t *testing.T) {
+	s := &instance{dir: t.TempDir()}
 	// Only the grandchild works. It ends when its parent does.
 	if err := s.launch(s.command("sh", "-c", `sh -c 'while kill -0 $PPID; do :; done' & wait`)); err != nil {
 		t.Fatal(err)
@@ -36,11 +36,11 @@ func TestUsageCountsTheChildrenOfAServer(t *testing.T) {
 	}
 }
 
-func TestAServerThatEndsIsReportedWithItsLastWords(t *testing.T) {
+func TestStart_ReportsOutputOfExitedServer(t *testing.T) {
 	dir := t.TempDir()
-	_, err := onSite(func(_ context.Context, s *site) (speech, error) {
-		return speech{address: loopback(1)}, s.launch(s.command("sh", "-c", "echo no such setting; exit 3"))
-	})(t.Context(), Needs{Dir: dir})
+	_, err := withInstance(func(_ context.Context, s *instance) (clientConfig, error) {
+		return clientConfig{address: loopback(1)}, s.launch(s.command("sh", "-c", "echo no such setting; exit 3"))
+	})(t.Context(), Options{Dir: dir})
 	if err == nil || !strings.Contains(err.Error(), "(exit status 3): no such setting") {
 		t.Errorf("Start = %v, want the exit status and the output", err)
 	}
@@ -49,7 +49,7 @@ func TestAServerThatEndsIsReportedWithItsLastWords(t *testing.T) {
 	}
 }
 
-func TestALoginThatAPeerDropsIsTriedAgainButNotForever(t *testing.T) {
+func TestLogin_RetriesAreBounded(t *testing.T) {
 	for drops, works := range map[int]bool{4: true, 1000: false} {
 		ln, err := net.Listen("tcp", loopback(0))
 		if err != nil {
@@ -57,9 +57,9 @@ func TestALoginThatAPeerDropsIsTriedAgainButNotForever(t *testing.T) {
 		}
 		t.Cleanup(func() { _ = ln.Close() }) // Nothing is lost.
 		go dropThenGreet(ln, drops)
-		speak := func(*talk.Person) talk.Foreign { return &protocols.NATS{} }
-		server := &loadtest.Server{Address: ln.Addr().String(), Peer: peer{&site{}, speech{speak: speak}}}
-		_, err = loadtest.Idle(t.Context(), server, loadtest.Plan{Connections: 3, Size: 128, Codec: talk.Echo{}})
+		speak := func(*simclient.User) simclient.PeerProtocol { return &protocols.NATS{} }
+		server := &loadtest.Server{Address: ln.Addr().String(), Peer: peer{&instance{}, clientConfig{newProtocol: speak}}}
+		_, err = loadtest.Idle(t.Context(), server, loadtest.Plan{Connections: 3, Size: 128, Codec: simclient.Echo{}})
 		if (err == nil) != works {
 			t.Errorf("with %d dropped logins, Idle = %v, want success: %v", drops, err, works)
 		}

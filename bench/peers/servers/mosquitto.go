@@ -10,7 +10,7 @@ import (
 
 func mosquitto() Kind {
 	return Kind{
-		Key: "mosquitto", Name: "mosquitto", Version: versionOf("mosquitto", "--help"), Start: onSite(startMosquitto),
+		Key: "mosquitto", Name: "mosquitto", Version: versionOf("mosquitto", "--help"), Start: withInstance(startMosquitto),
 		SetUp: "MQTT 5, at least once in both directions. It stores nothing, and lets everybody in without a password.",
 	}
 }
@@ -27,10 +27,10 @@ sys_interval 0
 log_type error
 `
 
-func startMosquitto(_ context.Context, s *site) (speech, error) {
+func startMosquitto(_ context.Context, s *instance) (clientConfig, error) {
 	ports, err := freePorts(1)
 	if err != nil {
-		return speech{}, err
+		return clientConfig{}, err
 	}
 	me, err := user.Current() // If it changed its user, it would outlive this program.
 	if err == nil {
@@ -39,7 +39,7 @@ func startMosquitto(_ context.Context, s *site) (speech, error) {
 	if err == nil {
 		err = s.launch(s.command("mosquitto", "--config-file", "mosquitto.conf"))
 	}
-	return speech{address: loopback(ports[0]), speak: func(p *talk.Person) talk.Foreign {
+	return clientConfig{address: loopback(ports[0]), newProtocol: func(p *simclient.User) simclient.PeerProtocol {
 		return &protocols.MQTT{Name: p.Name, Topic: conversationOf(p)}
 	}}, err
 }

@@ -20,12 +20,12 @@ func nats(synced bool) Kind {
 	k := Kind{
 		Key: "nats", Name: "NATS JetStream", Version: versionOf("nats-server", "--version"),
 		SetUp: "One stream in files, which is synced every two minutes, as by default." + common,
-		Start: onSite(func(ctx context.Context, s *site) (speech, error) { return startNATS(ctx, s, "2m", 1) }),
+		Start: withInstance(func(ctx context.Context, s *instance) (clientConfig, error) { return startNATS(ctx, s, "2m", 1) }),
 	}
 	if synced {
 		k.Key, k.Name, k.Durable = "nats-sync", "NATS JetStream, synced", true
 		k.SetUp = fmt.Sprintf("%d streams in files, with `sync_interval: always`.", syncedStreams) + common
-		k.Start = onSite(func(ctx context.Context, s *site) (speech, error) {
+		k.Start = withInstance(func(ctx context.Context, s *instance) (clientConfig, error) {
 			return startNATS(ctx, s, "always", syncedStreams)
 		})
 	}
@@ -36,10 +36,10 @@ func nats(synced bool) Kind {
 // faster and cheaper than 1, and 32 were not cheaper than 4. Without syncs 1 was the cheapest.
 const syncedStreams = 4
 
-func startNATS(ctx context.Context, s *site, sync string, streams int) (speech, error) {
+func startNATS(ctx context.Context, s *instance, sync string, streams int) (clientConfig, error) {
 	ports, err := freePorts(1)
 	if err != nil {
-		return speech{}, err
+		return clientConfig{}, err
 	}
 	address, token := loopback(ports[0]), rand.Text()
 	err = s.write("nats.conf", "listen: %q\nauthorization { token: %q }\njetstream { store_dir: %q, sync_interval: %q }\n", address, token, s.dir, sync)
@@ -49,7 +49,7 @@ func startNATS(ctx context.Context, s *site, sync string, streams int) (speech, 
 	for stream := 0; stream < streams && err == nil; stream++ {
 		err = s.await(ctx, func(context.Context) error { return createStream(address, token, stream) })
 	}
-	return speech{address: address, speak: func(p *talk.Person) talk.Foreign {
+	return clientConfig{address: address, newProtocol: func(p *simclient.User) simclient.PeerProtocol {
 		name := conversationOf(p)
 		subject := fmt.Sprintf("c%d.%s", crc32.ChecksumIEEE([]byte(name))%uint32(streams), name)
 		return &protocols.NATS{Name: p.Name, Token: token, Subject: subject}

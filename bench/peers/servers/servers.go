@@ -29,20 +29,20 @@ type Kind struct {
 	// Version fails if it is not installed.
 	Version func(context.Context) (string, error) `json:"-"`
 	// Start starts it. Running.Stop ends it.
-	Start func(context.Context, Needs) (*Running, error) `json:"-"`
+	Start func(context.Context, Options) (*Handle, error) `json:"-"`
 }
 
-// Needs says what a server is started for.
-type Needs struct {
+// Options says what a server is started for.
+type Options struct {
 	Dir         string // below which its store is; empty for the folder for temporary files
 	Connections int
 	Idle        bool // its memory is measured
 }
 
-// Running is a server that has been started.
-type Running struct {
+// Handle is a server that has been started.
+type Handle struct {
 	Server *loadtest.Server
-	Codec  talk.Codec
+	Codec  simclient.Codec
 	// Stop ends it and deletes its store. It fails if the server has ended by itself.
 	Stop func() error
 }
@@ -64,13 +64,13 @@ func kithKind(program string) Kind {
 		SetUp: "Protobuf on WebSockets, as `kith load --spawn` starts it. It checks a signed token at each login, and the sender's rights " +
 			"and the request id of each message. Senders also receive their own messages.",
 		Version: versionOf(program, "--version"),
-		Start: func(ctx context.Context, n Needs) (*Running, error) {
+		Start: func(ctx context.Context, n Options) (*Handle, error) {
 			child, err := loadtest.Spawn(ctx, program, n.Dir, n.Connections+spareConnections, false, false)
 			if err != nil {
 				return nil, err
 			}
-			codec := talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
-			return &Running{&child.Server, codec, child.Stop}, nil
+			codec := simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
+			return &Handle{&child.Server, codec, child.Stop}, nil
 		},
 	}
 }
@@ -80,53 +80,53 @@ func echo(program string) Kind {
 		Key: "echo", Name: "bare echo", OnlyPairs: true,
 		SetUp:   "One event loop that forwards and confirms each message, and does nothing else. It shows what the sockets cost.",
 		Version: versionOf(program, "--version"),
-		Start: func(ctx context.Context, _ Needs) (*Running, error) {
+		Start: func(ctx context.Context, _ Options) (*Handle, error) {
 			child, err := loadtest.SpawnEcho(ctx, program)
 			if err != nil {
 				return nil, err
 			}
-			return &Running{&child.Server, talk.Echo{}, child.Stop}, nil
+			return &Handle{&child.Server, simclient.Echo{}, child.Stop}, nil
 		},
 	}
 }
 
-// A speech is what a load needs of a peer that has been started.
-type speech struct {
+// A clientConfig is what a load needs of a peer that has been started.
+type clientConfig struct {
 	address string
 	// accounts makes what people need before they connect. It is nil if they need nothing.
-	accounts   func(context.Context, []*talk.Person) error
-	speak      func(*talk.Person) talk.Foreign
-	helloAfter time.Duration
-	hearOwn    bool // senders also receive their own messages
+	accounts    func(context.Context, []*simclient.User) error
+	newProtocol func(*simclient.User) simclient.PeerProtocol
+	helloAfter  time.Duration
+	hearOwn     bool // senders also receive their own messages
 }
 
 // A peer is a loadtest.Peer.
 type peer struct {
-	*site
-	speech
+	*instance
+	clientConfig
 }
 
 // Prepare implements loadtest.Peer.
-func (p peer) Prepare(ctx context.Context, people []*talk.Person) error {
+func (p peer) Prepare(ctx context.Context, people []*simclient.User) error {
 	if p.accounts != nil {
 		if err := p.accounts(ctx, people); err != nil {
 			return err
 		}
 	}
 	for _, person := range people {
-		person.Speak(p.speak(person), p.hearOwn)
+		person.UseProtocol(p.newProtocol(person), p.hearOwn)
 	}
 	return nil
 }
 
-// onSite returns the Start of a peer.
-func onSite(start func(context.Context, *site) (speech, error)) func(context.Context, Needs) (*Running, error) {
-	return func(ctx context.Context, n Needs) (*Running, error) {
+// withInstance returns the Start of a peer.
+func withInstance(start func(context.Context, *instance) (clientConfig, error)) func(context.Context, Options) (*Handle, error) {
+	return func(ctx context.Context, n Options) (*Handle, error) {
 		dir, err := os.MkdirTemp(n.Dir, "kith-compare-")
 		if err != nil {
 			return nil, fmt.Errorf("make a folder for the server: %w", err)
 		}
-		s := &site{Needs: n, dir: dir}
+		s := &instance{Options: n, dir: dir}
 		speech, err := start(ctx, s)
 		if err == nil {
 			err = s.awaitPort(ctx, speech.address)
@@ -135,18 +135,18 @@ func onSite(start func(context.Context, *site) (speech, error)) func(context.Con
 			return nil, errors.Join(fmt.Errorf("start the server: %w", err), s.stop())
 		}
 		server := &loadtest.Server{Address: speech.address, Peer: peer{s, speech}, HelloAfter: speech.helloAfter}
-		return &Running{server, talk.Echo{}, s.stop}, nil
+		return &Handle{server, simclient.Echo{}, s.stop}, nil
 	}
 }
 
 // conversationOf names a person's conversation, by its first member.
-func conversationOf(p *talk.Person) string { return p.Conversation().People[0].Name }
+func conversationOf(p *simclient.User) string { return p.Conversation().Users[0].Name }
 
-func inGroup(p *talk.Person) bool { return len(p.Conversation().People) > 2 }
+func inGroup(p *simclient.User) bool { return len(p.Conversation().Users) > 2 }
 
 // other returns the other one of a pair, or the person themselves if they are alone.
-func other(p *talk.Person) *talk.Person {
-	people := p.Conversation().People
+func other(p *simclient.User) *simclient.User {
+	people := p.Conversation().Users
 	return people[len(people)-1-p.Member()]
 }
 

@@ -31,7 +31,7 @@ func tinode() Kind {
 		return versionIn(out), nil
 	}
 	return Kind{
-		Key: "tinode", Name: "Tinode", Durable: true, Version: withPostgres(version), Start: onSite(startTinode),
+		Key: "tinode", Name: "Tinode", Durable: true, Version: withPostgres(version), Start: withInstance(startTinode),
 		SetUp: "JSON on WebSockets without compression, and PostgreSQL on a Unix socket. It checks a token with HMAC. " +
 			"A group has no presence, and nobody sends receipts.",
 	}
@@ -55,33 +55,33 @@ const tinodeConfig = `{
 type tinodeServer struct {
 	address string
 	secret  [32]byte
-	users   map[*talk.Person]string
+	users   map[*simclient.User]string
 	group   string
 }
 
-func startTinode(ctx context.Context, s *site) (speech, error) {
+func startTinode(ctx context.Context, s *instance) (clientConfig, error) {
 	db, err := s.startPostgres(ctx)
 	if err != nil {
-		return speech{}, err
+		return clientConfig{}, err
 	}
 	ports, err := freePorts(1)
 	if err != nil {
-		return speech{}, err
+		return clientConfig{}, err
 	}
-	t := &tinodeServer{address: loopback(ports[0]), users: map[*talk.Person]string{}}
+	t := &tinodeServer{address: loopback(ports[0]), users: map[*simclient.User]string{}}
 	rand.Read(t.secret[:])
 	encode := base64.StdEncoding.EncodeToString
 	err = s.write("tinode.conf", tinodeConfig, t.address, encode(t.secret[:]), s.Connections+1, encode(t.secret[:16]), db.dir, db.port)
 	if err == nil {
-		err = finish(s.command("tinode-db", "-config", "tinode.conf"))
+		err = runCommand(s.command("tinode-db", "-config", "tinode.conf"))
 	}
 	if err == nil {
 		err = s.launch(s.command("tinode", "-config", "tinode.conf", "-static_data", "-"))
 	}
-	return speech{address: t.address, accounts: t.accounts, speak: t.speak}, err
+	return clientConfig{address: t.address, accounts: t.accounts, newProtocol: t.newProtocol}, err
 }
 
-func (t *tinodeServer) speak(p *talk.Person) talk.Foreign {
+func (t *tinodeServer) newProtocol(p *simclient.User) simclient.PeerProtocol {
 	topic := t.users[other(p)]
 	if inGroup(p) {
 		topic = t.group
@@ -92,7 +92,7 @@ func (t *tinodeServer) speak(p *talk.Person) talk.Foreign {
 }
 
 // accounts makes anonymous accounts, because the hash of a password takes 50 ms. The first member makes the group, which all may join.
-func (t *tinodeServer) accounts(ctx context.Context, people []*talk.Person) (err error) {
+func (t *tinodeServer) accounts(ctx context.Context, people []*simclient.User) (err error) {
 	conn, _, err := websocket.DefaultDialer.DialContext(ctx, "ws://"+t.address+"/v0/channels?apikey="+t.apiKey(), nil)
 	if err != nil {
 		return err

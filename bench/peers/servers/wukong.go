@@ -13,7 +13,7 @@ import (
 
 func wukong() Kind {
 	return Kind{
-		Key: "wukongim", Name: "WuKongIM", Durable: true, Version: wukongVersion, Start: onSite(startWuKong),
+		Key: "wukongim", Name: "WuKongIM", Durable: true, Version: wukongVersion, Start: withInstance(startWuKong),
 		SetUp: "Its binary protocol on TCP, without its encryption, and without a check of tokens, as by default. It has one shard for messages, " +
 			"and keeps no lists of conversations. When it is busy it delivers out of order, so the load sorts its messages.",
 	}
@@ -24,7 +24,7 @@ func wukongVersion(ctx context.Context) (string, error) {
 	if err := installed("wukongim"); err != nil {
 		return "", err
 	}
-	running, err := onSite(startWuKong)(ctx, Needs{})
+	running, err := withInstance(startWuKong)(ctx, Options{})
 	if err != nil {
 		return "", err
 	}
@@ -54,10 +54,10 @@ plugin: {socketPath: plugin.sock}
 // wukongPause lets the server register a connection before its login comes. Otherwise it drops some, also seconds after it has let them in.
 const wukongPause = 50 * time.Millisecond
 
-func startWuKong(ctx context.Context, s *site) (speech, error) {
+func startWuKong(ctx context.Context, s *instance) (clientConfig, error) {
 	ports, err := freePorts(4)
 	if err != nil {
-		return speech{}, err
+		return clientConfig{}, err
 	}
 	address, api := loopback(ports[0]), loopback(ports[1])
 	if err = s.write("wk.yaml", wukongConfig, s.dir, address, api, loopback(ports[2]), loopback(ports[3])); err == nil {
@@ -66,7 +66,7 @@ func startWuKong(ctx context.Context, s *site) (speech, error) {
 	if err == nil { // It listens before it can store.
 		err = s.await(ctx, func(ctx context.Context) error { return wukongGroup(ctx, api, "ready", []string{"ready"}) })
 	}
-	accounts := func(ctx context.Context, people []*talk.Person) error {
+	accounts := func(ctx context.Context, people []*simclient.User) error {
 		if !inGroup(people[0]) {
 			return nil
 		}
@@ -76,7 +76,7 @@ func startWuKong(ctx context.Context, s *site) (speech, error) {
 		}
 		return wukongGroup(ctx, api, "group", names)
 	}
-	return speech{address: address, accounts: accounts, helloAfter: wukongPause, speak: func(p *talk.Person) talk.Foreign {
+	return clientConfig{address: address, accounts: accounts, helloAfter: wukongPause, newProtocol: func(p *simclient.User) simclient.PeerProtocol {
 		if inGroup(p) {
 			return &protocols.WuKong{Name: p.Name, Channel: "group", Group: true}
 		}

@@ -24,120 +24,120 @@ import (
 const (
 	// tickEvery is how often the hub gets its tick, and the caller sees the progress.
 	tickEvery = 100 * time.Millisecond
-	// usualPatience is how long the server may be silent before what is missing counts as lost.
-	usualPatience = time.Minute
+	// defaultTimeout is how long the server may be silent before what is missing counts as lost.
+	defaultTimeout = time.Minute
 	// leaseLife is longer than any run.
 	leaseLife = 30 * 24 * time.Hour
 )
 
-// A Crowd is the users of one server. The goroutine that calls Talk is their event loop; no other may use it.
-type Crowd struct {
+// A Population is the users of one server. The goroutine that calls Talk is their event loop; no other may use it.
+type Population struct {
 	Hub       *session.Hub
 	Tenant    entity.Tenant
 	TextBytes int
 	InFlight  int           // of each sender
-	Patience  time.Duration // with a silent server; 0: a minute
+	Timeout   time.Duration // with a silent server; 0: a minute
 
-	pairs  []*pair
-	tables []*table // of the last Talk
-	ready  []*table // whose people have heard something
-	seal   *oracle.Seal
-	visits int
-	counts oracle.Counts // of the visits that are over
-	failed error
-	wake   chan struct{} // has room for one: the loop looks at all dirty seats
+	pairs     []*pair
+	slots     []*slot // of the last Talk
+	ready     []*slot // whose people have heard something
+	seal      *oracle.Signer
+	exchanges int
+	counts    oracle.Counts // of the visits that are over
+	failed    error
+	wake      chan struct{} // has room for one: the loop looks at all dirty seats
 
 	mu    sync.Mutex // guards the field below
-	dirty []*seat
+	dirty []*fakeConn
 }
 
 // A Round is some visits. In a visit, the two people of a pair send each other messages, and wait until all have arrived.
 type Round struct {
-	Tables   int                 // visits at the same time; at most as many as there are pairs
-	Visits   int                 // in all
-	Messages int                 // of one visit
-	Pair     func(visit int) int // new pairs come in the order of their numbers, and sign in; for one that is talking, the next is taken
-	Tick     func(messages int)  // called often, with the messages that have arrived so far
+	Slots     int                 // visits at the same time; at most as many as there are pairs
+	Exchanges int                 // in all
+	Messages  int                 // of one visit
+	Pair      func(visit int) int // new pairs come in the order of their numbers, and sign in; for one that is talking, the next is taken
+	Tick      func(messages int)  // called often, with the messages that have arrived so far
 }
 
 // Serve makes the hub serve the crowd.
-func (c *Crowd) Serve(backend session.Backend) {
-	c.seal, c.wake = oracle.NewSeal(), make(chan struct{}, 1)
-	c.Hub.Serve(backend, c)
-	c.Hub.SetFlusher(c)
+func (pop *Population) Serve(backend session.Backend) {
+	pop.seal, pop.wake = oracle.NewSigner(), make(chan struct{}, 1)
+	pop.Hub.Serve(backend, pop)
+	pop.Hub.SetFlusher(pop)
 }
 
 // Verify implements session.Verifier. It accepts a user's id as their token.
-func (c *Crowd) Verify(user string) (entity.Caller, auth.Lease, *entity.Error) {
-	return entity.UserCaller(c.Tenant, user, "load"), auth.Lease{Expires: time.Now().Add(leaseLife)}, nil
+func (pop *Population) Verify(user string) (entity.Caller, auth.Lease, *entity.Error) {
+	return entity.UserCaller(pop.Tenant, user, "load"), auth.Lease{Expires: time.Now().Add(leaseLife)}, nil
 }
 
 // Flush implements session.Flusher.
-func (c *Crowd) Flush() {
+func (pop *Population) Flush() {
 	select {
-	case c.wake <- struct{}{}:
+	case pop.wake <- struct{}{}:
 	default:
 	}
 }
 
 // Counts returns what the oracle has counted in the visits that are over.
-func (c *Crowd) Counts() oracle.Counts { return c.counts }
+func (pop *Population) Counts() oracle.Counts { return pop.counts }
 
 // Last returns the last conversation of each table, whose history can be compared with its account.
-func (c *Crowd) Last() (all []*talk.Conversation) {
-	for _, t := range c.tables {
-		all = append(all, t.talk)
+func (pop *Population) Last() (all []*simclient.Conversation) {
+	for _, t := range pop.slots {
+		all = append(all, t.conversation)
 	}
 	return all
 }
 
-// Talk returns when all messages of a round have arrived, or with the first fault.
-func (c *Crowd) Talk(ctx context.Context, r Round) error {
+// Run returns when all messages of a round have arrived, or with the first fault.
+func (pop *Population) Run(ctx context.Context, r Round) error {
 	run := &round{Round: r}
-	c.tables = nil
-	for range min(r.Tables, r.Visits) {
-		t := newTable(c, run)
-		c.tables = append(c.tables, t)
+	pop.slots = nil
+	for range min(r.Slots, r.Exchanges) {
+		t := newSlot(pop, run)
+		pop.slots = append(pop.slots, t)
 		t.next()
 	}
 	tick := time.NewTicker(tickEvery)
 	defer tick.Stop()
-	var spare []*seat
-	for heard := time.Now(); c.answer() && run.over < r.Visits; {
+	var spare []*fakeConn
+	for heard := time.Now(); pop.answer() && run.over < r.Exchanges; {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-c.wake:
-			if spare = c.write(spare); len(c.ready) > 0 {
+		case <-pop.wake:
+			if spare = pop.write(spare); len(pop.ready) > 0 {
 				heard = time.Now()
 			}
 		case now := <-tick.C:
-			c.Hub.Tick(now)
-			if r.Tick(run.through); now.Sub(heard) > cmp.Or(c.Patience, usualPatience) && len(c.wake) == 0 {
-				return c.giveUp()
+			pop.Hub.Tick(now)
+			if r.Tick(run.through); now.Sub(heard) > cmp.Or(pop.Timeout, defaultTimeout) && len(pop.wake) == 0 {
+				return pop.giveUp()
 			}
 		}
 	}
 	r.Tick(run.through)
-	return c.failed
+	return pop.failed
 }
 
 // answer lets the people write who have heard something. It reports whether all is well.
-func (c *Crowd) answer() bool {
-	for len(c.ready) > 0 && c.failed == nil {
-		t := c.ready[len(c.ready)-1]
-		c.ready, t.marked = c.ready[:len(c.ready)-1], false
+func (pop *Population) answer() bool {
+	for len(pop.ready) > 0 && pop.failed == nil {
+		t := pop.ready[len(pop.ready)-1]
+		pop.ready, t.marked = pop.ready[:len(pop.ready)-1], false
 		t.answer()
 	}
-	return c.failed == nil
+	return pop.failed == nil
 }
 
 // write lets the sessions write what they have queued. It returns a list to use again.
-func (c *Crowd) write(spare []*seat) []*seat {
-	c.mu.Lock()
-	seats := c.dirty
-	c.dirty = spare[:0]
-	c.mu.Unlock()
+func (pop *Population) write(spare []*fakeConn) []*fakeConn {
+	pop.mu.Lock()
+	seats := pop.dirty
+	pop.dirty = spare[:0]
+	pop.mu.Unlock()
 	for _, s := range seats {
 		s.session.Flush()
 	}
@@ -145,27 +145,27 @@ func (c *Crowd) write(spare []*seat) []*seat {
 }
 
 // giveUp says what is missing.
-func (c *Crowd) giveUp() error {
-	for _, t := range c.tables {
+func (pop *Population) giveUp() error {
+	for _, t := range pop.slots {
 		if t.pair != nil {
-			c.judge(t.talk.Account)
+			pop.addCounts(t.conversation.Checker)
 		}
 	}
-	c.fail(exit.Errorf(exit.Server, "the server has stopped answering"))
-	return c.failed
+	pop.fail(exit.Errorf(exit.Server, "the server has stopped answering"))
+	return pop.failed
 }
 
-// judge adds the counts of a visit.
-func (c *Crowd) judge(a *oracle.Account) {
-	c.counts = c.counts.Plus(a.Finish())
-	if err := c.counts.Err(); err != nil {
-		c.fail(fmt.Errorf("%w\n  %s", err, strings.Join(a.Faults(), "\n  ")))
+// addCounts adds the counts of a visit.
+func (pop *Population) addCounts(a *oracle.Checker) {
+	pop.counts = pop.counts.Plus(a.Finish())
+	if err := pop.counts.Err(); err != nil {
+		pop.fail(fmt.Errorf("%w\n  %s", err, strings.Join(a.Faults(), "\n  ")))
 	}
 }
 
 // fail ends the round. Only the first error counts.
-func (c *Crowd) fail(err error) {
-	if c.failed == nil {
-		c.failed = err
+func (pop *Population) fail(err error) {
+	if pop.failed == nil {
+		pop.failed = err
 	}
 }

@@ -13,7 +13,7 @@ import (
 // maxFrameBytes is the largest frame that package socket accepts.
 const maxFrameBytes = 64 << 10
 
-var codec = talk.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
+var codec = simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, Payload: wire.ProtoPayload}}
 
 // A round is a Round in progress.
 type round struct {
@@ -24,38 +24,38 @@ type round struct {
 
 // A pair is two users who are signed in.
 type pair struct {
-	crowd        *Crowd
+	population   *Population
 	number       int
 	conversation uint64
-	table        *table // nil while they are silent
-	seats        [2]seat
+	slot         *slot // nil while they are silent
+	conns        [2]fakeConn
 }
 
-// A seat takes the place of one user's socket.
-type seat struct {
+// A fakeConn takes the place of one user's socket.
+type fakeConn struct {
 	pair    *pair
 	session *session.Session
 	member  int
 }
 
-// A table is where one pair after the other talks.
-type table struct {
-	crowd  *Crowd
-	round  *round
-	rules  talk.Rules
-	frames wire.Decoder
-	marked bool // in Crowd.ready
+// A slot is where one pair after the other talks.
+type slot struct {
+	population *Population
+	round      *round
+	rules      simclient.Config
+	frames     wire.Decoder
+	marked     bool // in Crowd.ready
 
-	pair    *pair // nil: there are no more visits
-	talk    *talk.Conversation
-	started bool // both are ready, and may send
-	left    int  // messages to send
+	pair         *pair // nil: there are no more visits
+	conversation *simclient.Conversation
+	started      bool // both are ready, and may send
+	left         int  // messages to send
 }
 
-func newTable(c *Crowd, r *round) *table {
-	t := &table{crowd: c, round: r}
-	t.rules = talk.Rules{
-		Codec: codec, TextBytes: c.TextBytes, InFlight: c.InFlight, Senders: 2, Seal: c.seal,
+func newSlot(c *Population, r *round) *slot {
+	t := &slot{population: c, round: r}
+	t.rules = simclient.Config{
+		Codec: codec, TextBytes: c.TextBytes, InFlight: c.InFlight, Senders: 2, Signer: c.seal,
 		Now: func() int64 { return 0 }, Through: func() { r.through++ },
 		May: func() bool { t.left--; return t.left >= 0 },
 	}
@@ -63,152 +63,152 @@ func newTable(c *Crowd, r *round) *table {
 }
 
 // next begins the next visit, if there is one.
-func (t *table) next() {
-	c, r := t.crowd, t.round
-	if t.pair = nil; r.begun == r.Visits {
+func (s *slot) next() {
+	c, r := s.population, s.round
+	if s.pair = nil; r.begun == r.Exchanges {
 		return
 	}
 	n := r.Pair(r.begun)
-	for n < len(c.pairs) && c.pairs[n].table != nil {
+	for n < len(c.pairs) && c.pairs[n].slot != nil {
 		n = (n + 1) % len(c.pairs)
 	}
-	r.begun, c.visits = r.begun+1, c.visits+1
-	t.rules.Run = fmt.Sprintf("%08x", c.visits) // So that no request id is used again.
-	t.talk = talk.NewConversation(&t.rules, c.visits, []string{userName(2 * n), userName(2*n + 1)})
-	t.started, t.left = false, r.Messages
+	r.begun, c.exchanges = r.begun+1, c.exchanges+1
+	s.rules.Run = fmt.Sprintf("%08x", c.exchanges) // So that no request id is used again.
+	s.conversation = simclient.NewConversation(&s.rules, c.exchanges, []string{userName(2 * n), userName(2*n + 1)})
+	s.started, s.left = false, r.Messages
 	known := n < len(c.pairs)
 	if !known {
 		c.pairs = append(c.pairs, c.open(n))
 	}
-	t.pair = c.pairs[n]
-	t.pair.table = t
-	t.talk.Is(t.pair.conversation)
-	for i, p := range t.talk.People {
-		if p.Link = (link{&t.pair.seats[i]}); !known {
+	s.pair = c.pairs[n]
+	s.pair.slot = s
+	s.conversation.SetID(s.pair.conversation)
+	for i, p := range s.conversation.Users {
+		if p.Link = (clientConn{&s.pair.conns[i]}); !known {
 			p.Script = signIn
 		}
 		if err := p.Greeted(); err != nil {
 			c.fail(err)
 		}
 	}
-	t.mark()
+	s.mark()
 }
 
 func userName(n int) string { return fmt.Sprintf("load-%07d", n) }
 
 // open makes the sessions of a new pair.
-func (c *Crowd) open(n int) *pair {
-	p := &pair{crowd: c, number: n}
-	for i := range p.seats {
-		s := &p.seats[i]
+func (pop *Population) open(n int) *pair {
+	p := &pair{population: pop, number: n}
+	for i := range p.conns {
+		s := &p.conns[i]
 		s.pair, s.member = p, i
-		s.session = c.Hub.Open(s, codec.Dialect.Protocol)
+		s.session = pop.Hub.Open(s, codec.Dialect.Protocol)
 	}
 	return p
 }
 
 // signIn is the script of a new user. Both open the conversation, because a stranger can send only a request.
-var signIn = []talk.Step{
-	{Frame: func(p *talk.Person, id uint32) ([]byte, error) { return codec.Connect(id, p.Name, nil) }},
+var signIn = []simclient.Step{
+	{Frame: func(p *simclient.User, id uint32) ([]byte, error) { return codec.Connect(id, p.Name, nil) }},
 	{
-		Frame: func(p *talk.Person, id uint32) ([]byte, error) {
-			return codec.Call(id, "Directs.Open", &pb.OpenDirectRequest{UserId: p.Conversation().People[1-p.Member()].Name})
+		Frame: func(p *simclient.User, id uint32) ([]byte, error) {
+			return codec.Call(id, "Directs.Open", &pb.OpenDirectRequest{UserId: p.Conversation().Users[1-p.Member()].Name})
 		},
-		Reply: func(p *talk.Person, data []byte) error {
+		Reply: func(p *simclient.User, data []byte) error {
 			opened := &pb.OpenDirectResponse{}
 			err := codec.Decode(data, opened)
-			p.Conversation().Is(opened.ConversationId)
+			p.Conversation().SetID(opened.ConversationId)
 			return err
 		},
 	},
 }
 
-func (t *table) mark() {
-	if !t.marked {
-		t.marked, t.crowd.ready = true, append(t.crowd.ready, t)
+func (s *slot) mark() {
+	if !s.marked {
+		s.marked, s.population.ready = true, append(s.population.ready, s)
 	}
 }
 
 // answer lets the two write what they have to say, and ends the visit when nothing is missing.
-func (t *table) answer() {
-	if t.pair == nil {
+func (s *slot) answer() {
+	if s.pair == nil {
 		return
 	}
-	people := t.talk.People
+	people := s.conversation.Users
 	for _, p := range people {
-		if out := p.Take(); len(out) > 0 {
-			t.fail(p.Link.Write(append([]byte{}, out...))) // A copy, because the reply may give the person more to write.
+		if out := p.TakeOutput(); len(out) > 0 {
+			s.fail(p.Link.Write(append([]byte{}, out...))) // A copy, because the reply may give the person more to write.
 		}
 	}
-	if !t.started && people[0].Ready() && people[1].Ready() {
-		t.started, t.pair.conversation = true, t.talk.ID()
+	if !s.started && people[0].Ready() && people[1].Ready() {
+		s.started, s.pair.conversation = true, s.conversation.ID()
 		for _, p := range people {
-			p.Give(min(t.rules.InFlight, (t.left+1)/2))
+			p.AddSlots(min(s.rules.InFlight, (s.left+1)/2))
 		}
 	}
-	t.fail(t.talk.Send())
-	if t.started && t.left <= 0 && t.talk.Account.Owed() == 0 {
-		t.crowd.judge(t.talk.Account)
-		t.pair.table = nil
-		t.round.over++
-		t.next()
+	s.fail(s.conversation.Send())
+	if s.started && s.left <= 0 && s.conversation.Checker.Outstanding() == 0 {
+		s.population.addCounts(s.conversation.Checker)
+		s.pair.slot = nil
+		s.round.over++
+		s.next()
 	}
 }
 
-func (t *table) fail(err error) {
+func (s *slot) fail(err error) {
 	if err != nil {
-		t.crowd.fail(err)
+		s.population.fail(err)
 	}
 }
 
-// A link is the user's side of a seat.
-type link struct{ seat *seat }
+// A clientConn is the user's side of a seat.
+type clientConn struct{ conn *fakeConn }
 
 // Write implements talk.Link. It does what package socket does with the bytes of a client.
-func (l link) Write(b []byte) error {
+func (c clientConn) Write(b []byte) error {
 	for len(b) > 0 {
-		m, n, err := l.seat.pair.table.frames.Next(b, maxFrameBytes, maxFrameBytes)
+		m, n, err := c.conn.pair.slot.frames.Next(b, maxFrameBytes, maxFrameBytes)
 		if err != nil || n == 0 {
 			return fmt.Errorf("a user's frame was refused: %w", err)
 		}
-		l.seat.session.Receive(m.Data)
+		c.conn.session.Receive(m.Data)
 		b = b[n:]
 	}
-	l.seat.session.Flush()
+	c.conn.session.Flush()
 	return nil
 }
 
 // Dirty implements session.Conn.
-func (s *seat) Dirty() {
-	c := s.pair.crowd
+func (f *fakeConn) Dirty() {
+	c := f.pair.population
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.dirty = append(c.dirty, s)
+	c.dirty = append(c.dirty, f)
 }
 
 // Write implements session.Conn. The user reads the bytes at once.
-func (s *seat) Write(b []byte) (unsent int) {
-	t := s.pair.table
+func (f *fakeConn) Write(b []byte) (unsent int) {
+	t := f.pair.slot
 	switch {
 	case len(b) == 0:
 	case t == nil:
-		s.overhear(b)
+		f.readIdle(b)
 	default:
-		_, err := t.talk.People[s.member].Read(b)
+		_, err := t.conversation.Users[f.member].Read(b)
 		t.fail(err)
 		t.mark()
 	}
 	return 0
 }
 
-// overhear reads what a silent user gets, such as news of their own log. They have all messages, so another one is a fault.
-func (s *seat) overhear(b []byte) {
-	c, n := s.pair.crowd, s.pair.number
-	rules := &talk.Rules{Codec: codec, Seal: oracle.NewSeal(), Now: func() int64 { return 0 }}
-	silent := talk.NewConversation(rules, n, []string{userName(2*n + s.member)})
-	silent.Is(s.pair.conversation)
-	if _, err := silent.People[0].Read(b); err != nil {
+// readIdle reads what a silent user gets, such as news of their own log. They have all messages, so another one is a fault.
+func (f *fakeConn) readIdle(b []byte) {
+	c, n := f.pair.population, f.pair.number
+	rules := &simclient.Config{Codec: codec, Signer: oracle.NewSigner(), Now: func() int64 { return 0 }}
+	silent := simclient.NewConversation(rules, n, []string{userName(2*n + f.member)})
+	silent.SetID(f.pair.conversation)
+	if _, err := silent.Users[0].Read(b); err != nil {
 		c.fail(err)
 	}
-	c.judge(silent.Account)
+	c.addCounts(silent.Checker)
 }
