@@ -51,7 +51,7 @@ func BenchmarkConsumers(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// An noopConsumer follower does nothing with an event.
+// noopConsumer counts journal events and does nothing else.
 type noopConsumer struct{ handled atomic.Int64 }
 
 func (*noopConsumer) Wants(entity.Tenant) bool { return true }

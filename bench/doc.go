@@ -1,5 +1,5 @@
-// Package bench measures where the time of a message goes. README.md has the results
-// and the command for each figure.
+// Package bench measures the cost of each stage of a message. README.md lists the results and the
+// command for each.
 //
 // The load is the same as that of the servers with which Kith is compared: 400 users in
 // 200 pairs, each with a fixed number of messages in flight and 128 bytes of text per

@@ -60,7 +60,7 @@ func (m *dialogUser) erasure() uint32 {
 	return (<-answer).Reply.(*pb.ErasureResponse).Places
 }
 
-// A fakeBackend answers the questions that go outside of the server.
+// fakeBackend answers the calls that would leave the server.
 type fakeBackend struct{}
 
 // Answer implements host.ExternalResolver.

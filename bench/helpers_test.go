@@ -30,8 +30,8 @@ const (
 	maxMessage = 64 << 10
 )
 
-// A benchServer is a server without sockets: a store on the disk, a host, a hub, and loops in
-// place of the sockets' event loops.
+// benchServer is a server without sockets: an on-disk store, a host, a hub and simulated event
+// loops.
 type benchServer struct {
 	b       testing.TB
 	dialect wire.Dialect
@@ -48,7 +48,7 @@ type benchServer struct {
 	failed  atomic.Pointer[error]
 }
 
-// countingStore counts the commits of a store.
+// countingStore counts a store's commits.
 type countingStore struct {
 	*storage.DB
 	commits atomic.Int64

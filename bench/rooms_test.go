@@ -12,7 +12,7 @@ import (
 	"kith/actors/policy"
 )
 
-// fakePresence stands for the gateway: everybody is in every room.
+// fakePresence replaces the gateway, and reports every user as present in every room.
 type fakePresence struct{}
 
 func (fakePresence) InRoom(entity.Ref, uint64) bool                             { return true }

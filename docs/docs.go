@@ -1,10 +1,9 @@
-// Package docs makes the documentation that a server shows: the API reference, the guides in this
-// folder, /openapi.json and /llms.txt.
+// Package docs builds the documentation that a server serves: the API reference, the guides in this
+// directory, /openapi.json and /llms.txt.
 //
-// The reference joins the methods and the policy of the running server with the comments and effects
-// that `make generate` writes into facts/. Each page is written as Markdown, and served as that and as
-// HTML. A block of code in a guide that names a file is run by test/docs, or by
-// test/clients if it needs a model.
+// The reference combines the running server's methods and policy with the comments and effects that
+// `make generate` writes to facts/. Pages are served as Markdown and as HTML. Code blocks that name
+// a file are run by test/docs, or by test/clients if they need a model.
 package docs
 
 import (

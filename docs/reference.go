@@ -14,7 +14,7 @@ import (
 const summary = "Kith is a server for messengers. Apps call its methods over WebSocket, with the unmodified Centrifuge SDKs, " +
 	"or as `POST /v1/<Service>.<Method>` with JSON and a bearer token. Events arrive over the WebSocket, once and in order."
 
-// A markdown is Markdown that is being written.
+// markdown builds a Markdown document.
 type markdown struct{ strings.Builder }
 
 func (m *markdown) line(format string, args ...any) { fmt.Fprintf(m, format+"\n", args...) }

@@ -23,7 +23,8 @@ const (
 	hastyTimeout = 500 * time.Millisecond
 )
 
-// A Background is a light load on a cluster, which goes on while its caller breaks things. Every Plan.Pace somebody writes.
+// Background is a light load that keeps running while the caller injects faults into a cluster. It
+// sends once per Plan.Pace.
 type Background struct {
 	*load
 	ctx    context.Context

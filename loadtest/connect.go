@@ -22,7 +22,7 @@ const (
 	loginGoal, returnGoal, goalDialogs = 150, 500, 50
 )
 
-// loginStats is what one kind of login has cost.
+// loginStats holds the measured cost of one kind of login.
 type loginStats struct {
 	count   int
 	cpu     time.Duration

@@ -28,7 +28,7 @@ var dayShares = [...]float64{0.6, 0.25, 0.12, 0.03}
 // dayTexts are the lengths of texts, as parts of the plan's size. Conversations get them in turn.
 var dayTexts = [...]float64{0.5, 1, 0.5, 2}
 
-// A activity is a society in which things happen to people by chance. The chances are the same in each run.
+// activity is a population whose users act at random. The random sequence is the same in every run.
 type activity struct {
 	*population
 	rng *rand.Rand

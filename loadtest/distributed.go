@@ -23,7 +23,8 @@ const (
 // Processes are the commands that start the processes of a load. Each must run Work.
 type Processes [][]string
 
-// A leader is the processes of a load, as their leader sees them. The leader has no users, and alone measures the server.
+// leader directs the worker processes of a load. It has no users, and is the only process that
+// measures the server.
 type leader struct {
 	*coordinator.Group
 	server *Server

@@ -24,7 +24,7 @@ const (
 	lookEvery = 250 * time.Millisecond
 )
 
-// FailoverCounts counts why users have gone to another node. Attempts that follow at once are not counted.
+// FailoverCounts counts users' moves to another node, by cause. Immediate retries are not counted.
 type FailoverCounts struct {
 	Ended   uint64 `json:"ended"`   // their connection has ended
 	Refused uint64 `json:"refused"` // a message was refused, with a code that says to try again
@@ -40,7 +40,7 @@ func (c *FailoverCounts) figures(all *result.Figures) {
 	}
 }
 
-// failover lets the users of a fleet go on at another node when theirs fails. Its goroutines end with ctx.
+// failover moves users to another node when theirs fails. Its goroutines end with ctx.
 type failover struct {
 	nodes   []*Server
 	timeout time.Duration // the least one

@@ -16,8 +16,8 @@ import (
 	"kith/loadtest/talk"
 )
 
-// A fakeServer is a server for pairs that can be made to lose, change or repeat messages. It
-// encodes its output with the same package as the real server.
+// fakeServer serves pairs of users, and can be made to lose, change or repeat messages. It uses the
+// real server's encoder.
 type fakeServer struct {
 	codec simclient.Centrifuge
 	// tamper returns the frames to send in place of the nth publication to a user.
@@ -29,7 +29,7 @@ type fakeServer struct {
 	seqs  map[uint64]uint64
 }
 
-// A fakeConn is a connection.
+// fakeConn is a connection to a fakeServer.
 type fakeConn struct {
 	server   *fakeServer
 	user     string

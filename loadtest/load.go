@@ -236,7 +236,7 @@ func Dial(ctx context.Context, s *Server, user string) (*client.Client, error) {
 	return client.Dial(ctx, client.Config{URL: s.URL, Token: token, App: "kith load"})
 }
 
-// A snapshot is the state of a load at one moment.
+// snapshot is the state of a load at one moment.
 type snapshot struct {
 	at     time.Time
 	usage  Usage
@@ -448,7 +448,7 @@ func (l *load) settle(ctx context.Context, r *Report) error {
 	})
 }
 
-// deliveryError is the error of the oracle. It is the result, whatever has happened to the server since.
+// deliveryError is a failure that the oracle found. It takes precedence over later server failures.
 type deliveryError struct{ error }
 
 // verdict returns an error if messages were lost, duplicated or reordered, or have no answer.

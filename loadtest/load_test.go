@@ -32,7 +32,7 @@ type pipe struct {
 	fragment int // how many bytes arrive at a time
 }
 
-// A pipeConn is one person's connection.
+// pipeConn is one user's connection in a pipe.
 type pipeConn struct {
 	seat    *fakeConn
 	in, out []byte // to the person, to the server

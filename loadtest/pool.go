@@ -37,7 +37,7 @@ const (
 	JoinTimeout = 30 * time.Second
 )
 
-// A connPool is a number of users with one connection each, all on one event loop.
+// connPool holds one connection per user, all on one event loop.
 type connPool struct {
 	gnet.BuiltinEventEngine
 	client *gnet.Client
@@ -54,7 +54,7 @@ type connPool struct {
 	logins      *hdrhistogram.Histogram // of those who join, from before they connect; nil if that is not measured
 }
 
-// A userConn is the connection of one user.
+// userConn is one user's connection.
 type userConn struct {
 	user   *simclient.User
 	conn   gnet.Conn

@@ -20,8 +20,8 @@ import (
 // returnTimeout bounds the wait for those who come back. It is the longest time that a histogram holds.
 const returnTimeout = time.Minute
 
-// A population is a load whose people have several conversations on one connection, and come and go. They are new in each run, because
-// their conversations would add up.
+// population is a load whose users have several conversations per connection, and may reconnect.
+// Each run creates new users, so conversations do not accumulate.
 type population struct {
 	*load
 	hosts []*simclient.User // by their number; each has a connection

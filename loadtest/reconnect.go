@@ -21,7 +21,7 @@ const (
 	firstRetry, lastRetry = 500 * time.Millisecond, 20 * time.Second
 )
 
-// reconnector lets the people of a fleet leave and come back. Its goroutines end with stop.
+// reconnector disconnects and reconnects the users of a connPool. stop ends its goroutines.
 type reconnector struct {
 	pool    *connPool
 	waiting chan *userConn // for a dialer; it has room for everybody
@@ -35,7 +35,7 @@ type reconnector struct {
 	retries int
 }
 
-// A reconnectAttempt is somebody's attempt to come back.
+// reconnectAttempt is one user's attempt to reconnect.
 type reconnectAttempt struct {
 	due   int64
 	pause time.Duration // the longest one before the next try

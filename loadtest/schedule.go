@@ -34,7 +34,7 @@ const (
 	catchUp = 10 * time.Second
 )
 
-// A periodicTask is something that is due at even intervals.
+// periodicTask is an action that is due at a fixed rate.
 type periodicTask struct {
 	rate float64         // a second
 	do   func(due int64) // runs on the event loop

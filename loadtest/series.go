@@ -49,7 +49,8 @@ const (
 	metricConnections  = "kith_gateway_connections"
 )
 
-// A metricSample is some values at one moment, by the names of their series. Counters are what has added up since a process began.
+// metricSample holds values at one moment, by series name. Counters are totals since the process
+// started.
 type metricSample struct {
 	at               time.Time
 	gauges, counters map[string]float64

@@ -23,7 +23,7 @@ const (
 	metricSessions = "kith_gateway_sessions"
 )
 
-// A socketSnapshot is the state of a server and its machine while sockets are held.
+// socketSnapshot is the state of the server and its machine while sockets are held open.
 type socketSnapshot struct {
 	snapshot
 	sockets int

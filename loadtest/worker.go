@@ -19,7 +19,7 @@ import (
 	"kith/loadtest/team"
 )
 
-// An command is what the leader of several load processes asks of one. Exactly one field is set.
+// command is a request from the leader to a worker. Exactly one field is set.
 type command struct {
 	Share   *assignment   `json:",omitempty"` // the first order
 	Connect int           `json:",omitempty"` // so many more silent users
@@ -30,7 +30,8 @@ type command struct {
 	Read    bool          `json:",omitempty"` // compare histories
 }
 
-// A assignment is one process's part of a load. It has tokens for its users, but not the key that makes them.
+// assignment is one worker's part of a load. It includes the users' tokens, but not the signing
+// key.
 type assignment struct {
 	Worker           int
 	Nodes            []endpoint
@@ -45,13 +46,13 @@ type assignment struct {
 	Codec            simclient.Centrifuge
 }
 
-// A endpoint is where users reach a node.
+// endpoint is the client address of a node.
 type endpoint struct {
 	Address, URL string
 	TLS          bool
 }
 
-// An commandResult is the answer to an order.
+// commandResult is a worker's response to a command.
 type commandResult struct {
 	// Of Drive, for the measured part.
 	Rate, DeliveryRate float64

@@ -1,6 +1,7 @@
-// Kith-compare is the program behind `kith load compare`: it measures Kith and other servers side by side. README.md says how.
+// Command kith-compare implements `kith load compare`, which benchmarks Kith against other servers
+// on Linux. See README.md.
 //
-// It is a module and a program of its own, so that the server has nothing in it that only a comparison needs. It runs on Linux.
+// It is a separate module, so the server contains no code that only the comparison needs.
 package main
 
 import (

@@ -10,7 +10,7 @@ import (
 	"kith/gateway/client"
 )
 
-// A testCluster is a cluster of programs, with two people who talk through it.
+// testCluster is a cluster of server processes, with two users who chat through it.
 type testCluster struct {
 	*testing.T
 	dirs   [3]string

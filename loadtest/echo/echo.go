@@ -1,7 +1,6 @@
-// Package echo measures the least that a message can cost with this machine's sockets.
-// It is a server for pairs of users that forwards each message to the other user, sends
-// a confirmation back, and does nothing else. What a real server takes longer is its
-// own cost.
+// Package echo measures the minimum cost of a message on this machine's sockets. Its server only
+// forwards each message to the other user of a pair and acknowledges it. Any additional cost of a
+// real server is that server's own.
 //
 // A frame is its length (2 bytes, counting what follows), its kind (1 byte) and the
 // payload. All numbers are big endian.
@@ -66,7 +65,7 @@ type server struct {
 // A pair is the connections of two users. A seat is nil until its user has connected.
 type pair struct{ conns [2]*userConn }
 
-// A userConn is the connection of one of them.
+// userConn is the connection of one user of a pair.
 type userConn struct {
 	conn gnet.Conn
 	pair *pair

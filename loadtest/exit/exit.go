@@ -1,4 +1,5 @@
-// Package exit has the exit codes of `kith load`, and errors that carry one. Scripts rely on the numbers, so they never change.
+// Package exit defines the exit codes of `kith load`, and errors that carry them. Scripts rely on
+// the numbers, so they never change.
 package exit
 
 import (
@@ -23,6 +24,7 @@ const (
 	Stopped Code = 130 // somebody has interrupted the load; shells use this number for Ctrl-C
 )
 
+// codeError is an error with an exit code.
 type codeError struct {
 	error
 	code Code

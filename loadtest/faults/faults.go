@@ -57,7 +57,7 @@ const (
 	lowBytes = 64 << 20
 )
 
-// A injection is one fault as it happens.
+// injection is one occurrence of a fault.
 type injection struct {
 	*testbed
 	leader, victim *node

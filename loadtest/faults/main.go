@@ -1,4 +1,5 @@
-// Faults breaks a cluster of real nodes again and again while people write, and fails if anything is lost.
+// Command faults repeatedly injects faults into a cluster of real nodes under load, and fails if
+// any message is lost.
 //
 // Each node has a network namespace and an ext4 disk of its own. This program is the router between them, and runs in
 // namespaces of its own, so the kernel removes all links, mounts and loop devices however it ends. It needs root.
@@ -143,7 +144,7 @@ type tally struct {
 	of    map[string]*faultStats
 }
 
-// faultStats are those of one kind of fault.
+// faultStats summarizes the injections of one kind of fault.
 type faultStats struct {
 	count, atLeader int
 	failovers       []time.Duration // the longest times without any acknowledgement

@@ -28,7 +28,8 @@ const (
 	pollEvery = 40 * time.Millisecond
 )
 
-// A testbed is the nodes, and the network between them. After its first error its methods do nothing, so a fault reads like a script.
+// testbed holds the nodes and the network between them. After the first error its methods do
+// nothing, so a fault needs no error handling.
 type testbed struct {
 	ctx    context.Context
 	random *rand.Rand
@@ -192,7 +193,7 @@ func (tes *testbed) runWithInput(input string, args ...string) {
 	}
 }
 
-// A route is what one node connects to another.
+// route is the connection from one node to another.
 type route struct{ from, to *node }
 
 // routesBetween returns the ways between a node and some others.

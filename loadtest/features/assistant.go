@@ -55,7 +55,7 @@ type asker struct {
 	stream *answerStream
 }
 
-// A answerStream is what a person has received since their last question.
+// answerStream holds the signals and events that a user has received since their last question.
 type answerStream struct {
 	asked    time.Time
 	first    time.Duration // until the first piece
@@ -65,7 +65,7 @@ type answerStream struct {
 	ends     int
 }
 
-// A burst is one question of each person, all at once.
+// burst is the measurement of one simultaneous question from every user.
 type burst struct {
 	cpu     time.Duration
 	signals int

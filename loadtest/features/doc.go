@@ -1,4 +1,6 @@
-// Package features has the loads of files, notifications and assistants, on a server with sockets.
+// Package features implements the loads for files, push notifications and assistants, over real
+// sockets.
 //
-// These cost the server much more than a message does, so their people are ordinary clients with a goroutine each.
+// These operations cost the server far more than a message, so each user is an ordinary client with
+// its own goroutine.
 package features

@@ -48,7 +48,7 @@ type filesLoad struct {
 	next    atomic.Uint64 // the number of the last file
 }
 
-// A userPair is a sender and a recipient.
+// userPair is a sender and a recipient.
 type userPair struct {
 	clients      [2]*client.Client
 	tokens       [2]string

@@ -1,5 +1,5 @@
-// Package inprocess has the loads without sockets: people nearby, a tribe, search, and a million virtual users.
+// Package inprocess implements the loads without sockets: nearby, tribe, search and virtual.
 //
-// They run the real host and store in their own process (server.go). So they need no file descriptors, and their
-// clock can skip. CPU times are those of the whole process.
+// They run the real host and store in the load's own process (server.go), so they need no file
+// descriptors and can advance the clock. CPU times cover the whole process.
 package inprocess

@@ -41,7 +41,7 @@ var cities = [...][2]float64{
 	{3.14, 101.69}, {24.69, 46.72}, {33.32, 44.40}, {-33.45, -70.66}, {40.42, -3.70}, {43.68, -79.40}, {-1.29, 36.82}, {-33.88, 151.20}, {52.52, 13.40}, {59.93, 30.33},
 }
 
-// A nearbyLoad is the people of a load of people nearby. Each is known by their index.
+// nearbyLoad is a running nearby load. Users are identified by index.
 type nearbyLoad struct {
 	*server
 	rand  *rand.Rand

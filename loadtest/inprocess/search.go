@@ -32,7 +32,7 @@ const (
 	threeYears        = 3 * 365 * 24 * time.Hour
 )
 
-// A searchLoad is a load of search in progress.
+// searchLoad is a running search load.
 type searchLoad struct {
 	*server
 	texts  []string

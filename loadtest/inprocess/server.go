@@ -47,7 +47,8 @@ type server struct {
 	transport *fakeTransport // nil unless the plan has people who are online
 }
 
-// A skipClock is the machine's clock and the time that was skipped, which has passed for the server like any other.
+// skipClock is the system clock plus the time that was skipped. The server sees skipped time as
+// elapsed.
 type skipClock struct {
 	began   time.Time
 	skipped atomic.Int64

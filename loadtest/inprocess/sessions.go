@@ -15,8 +15,8 @@ import (
 	"kith/loadtest"
 )
 
-// A fakeTransport stands in for the sockets of a server: its sessions are real, but their bytes are only counted.
-// So it needs no file descriptors, and its CPU time lacks one system call for each frame.
+// fakeTransport replaces a server's sockets. Sessions are real, but their output is only counted,
+// so CPU times omit one system call per frame.
 type fakeTransport struct {
 	hub    *session.Hub
 	tenant entity.Tenant
@@ -26,7 +26,7 @@ type fakeTransport struct {
 	dirty []*fakeConn
 }
 
-// A fakeConn is one simulated connection.
+// fakeConn is a connection of a fakeTransport.
 type fakeConn struct {
 	transport *fakeTransport
 	session   *session.Session

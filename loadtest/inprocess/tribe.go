@@ -25,8 +25,8 @@ const (
 	pagesRead = 200
 )
 
-// A tribeLoad is a load of a tribe in progress. Member 0 owns it, and the first members are online. These are also in
-// a group, with whose messages posts are compared.
+// tribeLoad is a running tribe load. Member 0 is the owner. The first members are online, and also
+// share a group so that posts can be compared with messages.
 type tribeLoad struct {
 	*server
 	id, group    uint64

@@ -35,7 +35,7 @@ const (
 	unloadAfter = 10 * time.Minute
 )
 
-// A virtualLoad is a server in this process with its users.
+// virtualLoad is an in-process server with its virtual users.
 type virtualLoad struct {
 	*server
 	plan       VirtualPlan

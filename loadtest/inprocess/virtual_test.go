@@ -48,7 +48,7 @@ func TestVirtual_ChecksEntityBoundByEstimateAndHeap(t *testing.T) {
 	}
 }
 
-// A lossyHub is a hub that, once told to, hears of no more events.
+// lossyHub is a hub that can be made to drop events.
 type lossyHub struct {
 	*session.Hub
 	dropEvents atomic.Bool

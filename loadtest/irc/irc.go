@@ -1,4 +1,4 @@
-// Package irc reads the log of an IRC channel: who joined, who left, and who said what.
+// Package irc parses the joins, departures and messages in an IRC channel log.
 //
 // A line is "[11:22] <nick> text", "[11:22] -nick:#channel- text", "[11:22]  * nick
 // does something", or a service line: "=== nick [user@host]  has joined #channel", "has
@@ -15,7 +15,7 @@ import (
 	"strings"
 )
 
-// A Kind is the type of an event in the channel.
+// Kind is the type of a channel event.
 type Kind uint8
 
 // What can happen.

@@ -55,7 +55,8 @@ func (t Times) BusySince(before Times) float64 {
 	return max(float64(t.Cores)*t.At.Sub(before.At).Seconds()-(t.Idle-before.Idle)-(t.Stolen-before.Stolen), 0)
 }
 
-// A Snapshot is the processors and all processes at one moment. It takes some milliseconds.
+// Snapshot holds the CPU times of the machine and all processes at one moment. Taking one costs a
+// few milliseconds.
 type Snapshot struct {
 	times     Times
 	self      int
@@ -98,7 +99,8 @@ func StartedAt(seconds float64) (pid int) {
 	return pid
 }
 
-// A CPUUsage says who has had the processors for some time, in seconds of CPU. The zero value is no time.
+// CPUUsage divides the CPU seconds of a period among the load, the server and others. The zero
+// value is an empty period.
 type CPUUsage struct {
 	seconds, capacity float64 // that have passed; the same for all cores
 	load              float64 // this process, and those that it has started besides the server

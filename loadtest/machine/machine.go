@@ -1,5 +1,5 @@
-// Package machine says on what a load has run, and who has used its processors meanwhile. It reads what Linux reports; on other systems
-// it says less.
+// Package machine describes the machine that a load runs on, and attributes its CPU usage to
+// processes. Most values are available only on Linux.
 package machine
 
 import (

@@ -42,8 +42,7 @@ func (c Counts) Err() error {
 		c.Sent, c.Lost, c.Duplicated, c.Reordered)
 }
 
-// An Checker checks the messages of one conversation. Its members are numbered from 0;
-// the first ones are the senders.
+// Checker verifies the messages of one conversation. Members are numbered from 0, senders first.
 type Checker struct {
 	// Free is called when a sender may send another message: the previous one was
 	// acknowledged, and every other member has received it.
@@ -69,7 +68,7 @@ type sender struct {
 	flights []pendingMessage // in progress; message n is at n modulo the length, which is a power of two
 }
 
-// A pendingMessage is a message in progress: not acknowledged yet, or not received by all other
+// pendingMessage is a message that is not yet acknowledged, or not yet delivered to all other
 // members.
 type pendingMessage struct {
 	n     uint64

@@ -2,8 +2,8 @@ package oracle
 
 import "fmt"
 
-// A HistoryCheck compares the history of a conversation with what was sent. It is used after
-// the load, and reads messages in ascending order.
+// HistoryCheck compares a conversation's history, in ascending order, with the messages sent. It is
+// used after the load.
 type HistoryCheck struct {
 	checker *Checker
 	seq     uint64

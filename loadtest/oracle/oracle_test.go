@@ -41,7 +41,7 @@ func TestSigner_RejectsAlteredText(t *testing.T) {
 	}
 }
 
-// testConversation is a conversation of three people, two of whom send, and its seqs.
+// testConversation has three members, two of whom send.
 type testConversation struct {
 	*Checker
 	seq   uint64
@@ -54,7 +54,7 @@ func newTestConversation(hearOwn bool) *testConversation {
 	return w
 }
 
-// sentMessage is a message that was sent in the test.
+// sentMessage is a message that a test has sent.
 type sentMessage struct {
 	from int
 	n    uint64

@@ -1,10 +1,9 @@
-// Package oracle checks the result of a load: every acknowledged message reaches every
-// member once, in the same order for all, and nothing else does.
+// Package oracle verifies delivery: every acknowledged message reaches every member exactly once,
+// in the same order, and no other message arrives.
 //
-// It does not trust what the server says about a message, except for the seq. The text
-// of each message contains its sender, its number and a hash whose key only this
-// process has, so the server can neither invent nor change a message. The package does
-// no I/O. An Account must be used by one goroutine only.
+// It trusts only the seq that the server assigns. Each text contains its sender, its number and a
+// keyed hash, so the server can neither forge nor alter a message. The package does no I/O. A
+// Checker is not safe for concurrent use.
 package oracle
 
 import (

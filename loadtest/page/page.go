@@ -1,4 +1,5 @@
-// Package page shows a result, or two of them side by side, as one HTML file. The file has no script and loads nothing, so people can mail it.
+// Package htmlreport renders one result, or a comparison of two, as a self-contained HTML file
+// without scripts.
 package htmlreport
 
 import (

@@ -13,7 +13,7 @@ import (
 	"kith/loadtest/result"
 )
 
-// A chart is a plot in a page.
+// chart is a plot embedded in the page.
 type chart struct {
 	Title string
 	Full  bool                  // it takes a whole line

@@ -1,8 +1,8 @@
-// Package plot draws lines and bars as SVG, in Kith's look. Each picture stands alone: in a page, a README or a presentation.
+// Package plot draws line and bar charts as standalone SVG images, for pages, READMEs and slides.
 //
-// The light colours are attributes, which every program understands. A style sheet replaces them where the reader prefers dark. A picture
-// has its own background, because a README can be dark while its reader's system is light. A library for browsers does not do: its plots need
-// a script, and the comparison needs a file.
+// Light colours are set as attributes, which every viewer supports, and a style sheet overrides
+// them in dark mode. Each image has its own background, because a README can be dark on a light
+// system. Browser chart libraries are unsuitable because they need a script.
 package plot
 
 import (

@@ -1,7 +1,6 @@
-// Package replay fills a server with activity by replaying old chat logs. Each day becomes a
-// group in which people join and leave, type, write, reply, mention, react and read, each over
-// their own connection, at the original pace or faster. So a developer who connects sees
-// conversations in progress.
+// Package replay generates activity on a development server by replaying IRC logs, at the original
+// pace or faster. Each day becomes a group whose users join, leave, type, send, reply, mention,
+// react and read over their own connections.
 package replay
 
 import (
@@ -72,7 +71,7 @@ func Run(ctx context.Context, cfg Config) error {
 	return errors.Join(errs...)
 }
 
-// A dayReplay is the replay of one day in one group.
+// dayReplay replays one day's log in one group.
 type dayReplay struct {
 	Config
 	rng   *rand.Rand

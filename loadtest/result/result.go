@@ -1,7 +1,8 @@
-// Package result is what a load has found, in one form for all loads: a flat list of named figures, and a record of how they came about.
+// Package result defines the output format of all loads: a flat list of named figures, and a record
+// of the run's conditions.
 //
-// The table, the files, the page, the comparison of two runs and the objectives read only this form. So a new load adds figures, and no
-// code to any of them.
+// Tables, files, HTML reports, comparisons and objectives read only this format, so a new load
+// needs no changes to them.
 package result
 
 import (

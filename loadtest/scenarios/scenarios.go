@@ -1,6 +1,8 @@
-// Package scenarios reads the files that describe a load, and has those that are built in. direct.toml explains them.
+// Package scenarios parses scenario files and embeds the built-in ones. direct.toml documents the
+// format.
 //
-// A scenario names a load, and has values for its flags. So this package does not know the keys: each parameter is defined once, as a flag.
+// A scenario names a load and gives values for its flags. Parameters are defined only as flags, so
+// this package does not know the keys.
 package scenarios
 
 import (

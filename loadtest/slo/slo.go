@@ -1,4 +1,5 @@
-// Package slo reads an objective, such as "p99<50ms,lost=0", and says whether the figures of a load meet it.
+// Package slo parses service level objectives, such as "p99<50ms,lost=0", and checks a load's
+// figures against them.
 package slo
 
 import (

@@ -1,10 +1,9 @@
-// Package talk simulates the users of a load: it produces what each user writes to the
-// server, and processes what the server writes to them. It does no I/O. A Person must
-// be used by one goroutine only, and all people of one conversation by the same one.
+// Package simclient simulates the clients of a load: it produces the bytes that each user sends,
+// and processes those they receive. It does no I/O. All Users of a conversation must be used from
+// the same goroutine.
 //
-// The load shares the machine with the server, so this package is optimized. The frame
-// of a message is encoded once, and then only its digits change. Input is parsed in
-// place. Neither allocates memory.
+// The load shares its machine with the server, so the hot paths do not allocate. A message's frame
+// is encoded once and only its digits change, and input is parsed in place.
 package simclient
 
 import (
@@ -36,7 +35,7 @@ type Codec interface {
 	Echoes() bool
 }
 
-// A Handler processes what the server sends.
+// Handler processes the frames that the server sends.
 type Handler interface {
 	Greeted() error
 	Pinged()

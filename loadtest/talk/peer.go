@@ -1,6 +1,7 @@
 package simclient
 
-// A PeerProtocol is the client's side of one connection to a server that is not Kith. bench/peers has them.
+// PeerProtocol is the client side of one connection to a server other than Kith. The
+// implementations are in bench/peers.
 type PeerProtocol interface {
 	// Hello returns what the client writes first. It is called again if the server has dropped the login.
 	Hello() []byte
@@ -10,7 +11,8 @@ type PeerProtocol interface {
 	Read(b []byte, e PeerHandler) (n int, err error)
 }
 
-// An PeerHandler is told what a Foreign has read. It keeps no bytes that it is given.
+// PeerHandler receives the frames that a PeerProtocol has parsed. It does not retain the byte
+// slices.
 type PeerHandler interface {
 	// Send writes to the server, in one write with all else that is said during this read.
 	Send(b []byte)
@@ -31,7 +33,7 @@ func (u *User) UseProtocol(f PeerProtocol, hearOwn bool) {
 	u.conversation.Checker.WithoutSeqs(hearOwn)
 }
 
-// peerAdapter is the Codec and the Ear of a Foreign.
+// peerAdapter implements Codec and PeerHandler for a PeerProtocol.
 type peerAdapter struct {
 	Echo     // It takes no commands either.
 	protocol PeerProtocol

@@ -138,8 +138,8 @@ type Step struct {
 	Once bool
 }
 
-// A User is a member of a conversation with one connection. They send a hello, then
-// the commands of their script one after the other, and then messages.
+// User is a conversation member with one connection. It sends a handshake, then the commands of its
+// script in order, then messages.
 type User struct {
 	Name   string
 	Script []Step

@@ -1,8 +1,8 @@
-// Package team lets one process direct several others, which carry out one load together. It asks all of them at once, and notices
-// when one dies, hangs, or has another clock.
+// Package coordinator runs one load across several worker processes. It sends requests to all
+// workers at once, and detects crashes, hangs and clock skew.
 //
-// They talk in lines of JSON over standard input and output. So nothing listens on a port, a worker on another machine is just a
-// command that begins with ssh, and a worker ends when its leader does.
+// The protocol is JSON lines over standard input and output. No port is opened, a remote worker is
+// just an ssh command, and workers exit with their leader.
 package coordinator
 
 import (
@@ -37,7 +37,7 @@ const (
 	endTimeout = 5 * time.Second
 )
 
-// A workerMessage is what a worker says.
+// workerMessage is one line of a worker's output.
 type workerMessage struct {
 	Protocol  int             `json:"protocol"`
 	Heartbeat bool            `json:"pulse,omitempty"` // it answers nothing
@@ -47,7 +47,7 @@ type workerMessage struct {
 	Error     string          `json:"error,omitempty"`
 }
 
-// A Group is running workers. Close ends them.
+// Group is a set of running workers. Close stops them.
 type Group struct {
 	workers []*worker
 	timeout time.Duration

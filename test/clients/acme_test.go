@@ -27,9 +27,8 @@ import (
 // same port.
 const proofPort = 4430
 
-// An acmeServer is an ACME server for one test: Pebble, which Let's Encrypt develops for
-// tests. It connects to the domains at the addresses that the DNS server of the test
-// returns.
+// acmeServer runs Pebble, Let's Encrypt's test ACME server, for one test. It resolves domains
+// through the test's DNS server.
 type acmeServer struct {
 	directory string         // its URL
 	roots     string         // file with the certificate that its TLS certificate is checked against

@@ -22,6 +22,7 @@ type controller struct {
 
 // An order has the fields of all requests, an answer those of all responses.
 type (
+	// controlRequest is a request from a JavaScript test to the controller.
 	controlRequest struct {
 		Server string    `json:"server"` // "": the shared one
 		Link   string    `json:"link"`
@@ -34,6 +35,7 @@ type (
 		On     bool      `json:"on"`
 		Seed   uint64    `json:"seed"`
 	}
+	// controlResponse is the controller's response.
 	controlResponse struct {
 		Server    string   `json:"server,omitempty"`
 		Link      string   `json:"link,omitempty"`

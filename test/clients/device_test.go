@@ -48,7 +48,7 @@ type device struct {
 	failure   []string // violations by the server
 }
 
-// An disconnect is why a connection ended.
+// disconnect is the reason why a connection ended.
 type disconnect struct {
 	code   uint32
 	reason string
@@ -65,8 +65,7 @@ type channel struct {
 	ended     int              // number of unsubscribes
 }
 
-// A streamPosition is the position of a channel that the server reported when the device
-// connected or when the channel was added.
+// streamPosition is a channel's position as the server reported it on connect or subscribe.
 type streamPosition struct {
 	recovering, recovered bool
 	offset                uint64
@@ -76,7 +75,7 @@ type streamPosition struct {
 // maxComplaints is how many violations a failed test shows. The first ones matter most.
 const maxComplaints = 5
 
-// A clientOption changes the configuration of a client.
+// clientOption changes a client's configuration.
 type clientOption func(*centrifuge.Config)
 
 // over connects a device with the given URL, usually that of a link.

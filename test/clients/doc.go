@@ -1,6 +1,5 @@
-// Package clients tests the built server with unmodified clients: centrifuge-go in this
-// folder and the npm package centrifuge in folder npm, in Node and in Chromium. The
-// tests start the program as an operator does and connect through a TCP proxy that
-// breaks connections. They know nothing of the server's code except the messages of
-// kith.v1.
+// Package clients tests the built server with unmodified clients: centrifuge-go, and the npm
+// package centrifuge in Node and Chromium (directory npm). The tests start the binary as an
+// operator would, and connect through a TCP proxy that breaks connections. They use the kith.v1
+// messages, but not the server's encoders.
 package clients

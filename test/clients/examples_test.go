@@ -77,7 +77,7 @@ func shell(command string) *exec.Cmd {
 	return cmd
 }
 
-// A commandOutput is what a running command has printed.
+// commandOutput collects the output of a running command.
 type commandOutput struct {
 	t testing.TB
 	condition

@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// An testMeetup is a gathering in a public tribe. Its first date is a day before the clocks of Berlin are next put forward.
+// testMeetup is a meetup in a public tribe. Its first date is the day before Berlin next starts
+// daylight saving time.
 type testMeetup struct {
 	tribe, seq uint64
 	first      time.Time

@@ -80,7 +80,7 @@ func timeoutContext(t testing.TB) context.Context {
 	return ctx
 }
 
-// A condition guards state that tests wait for. The zero value is ready.
+// condition guards state that tests wait for. The zero value is ready to use.
 type condition struct {
 	mu  sync.Mutex // guards what is below, and the state
 	now chan struct{}

@@ -88,7 +88,7 @@ func (e event) String() string { return fmt.Sprintf("%d %s by %q %v", e.Seq, e.T
 // text returns the content of a text message.
 func text(s string) object { return object{"text": object{"text": s}} }
 
-// A codec is an encoding of messages.
+// codec is an encoding of messages.
 type codec struct {
 	name  string
 	proto bool

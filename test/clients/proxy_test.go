@@ -7,10 +7,8 @@ import (
 	"testing"
 )
 
-// A proxy is a TCP proxy in front of a server that simulates a bad network.
-//
-// When a connection breaks, bytes that were read but not yet written are lost, as in a
-// real network.
+// proxy is a TCP proxy that simulates a bad network. When a connection breaks, bytes that were read
+// but not yet written are lost.
 type proxy struct {
 	server   *server
 	listener net.Listener
@@ -32,7 +30,7 @@ const (
 	down                  // from the server to the client
 )
 
-// A closeMode is how a connection ends.
+// closeMode is the way a connection ends.
 type closeMode string
 
 const (
@@ -157,7 +155,7 @@ func (pro *proxy) connect(client net.Conn) {
 	p.pump(down, client, upstream)
 }
 
-// A proxyConn is one connection: from the client and to the server.
+// proxyConn joins a client's connection to one with the server.
 type proxyConn struct {
 	proxy            *proxy
 	client, upstream net.Conn

@@ -11,7 +11,7 @@ import (
 	"github.com/gorilla/websocket"
 )
 
-// A rawConn connection can send what no SDK would.
+// rawConn is a connection that can send frames no SDK would.
 type rawConn struct {
 	t    testing.TB
 	conn *websocket.Conn

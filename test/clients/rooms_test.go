@@ -12,7 +12,7 @@ import (
 	"github.com/centrifugal/centrifuge-go"
 )
 
-// A roomSubscription is a subscription of a device to a room.
+// roomSubscription is a device's subscription to a room.
 type roomSubscription struct {
 	*device
 	heard   []string // what was said

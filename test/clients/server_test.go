@@ -75,7 +75,7 @@ const metricsToken = "0123456789abcdef0123456789abcdef"
 // startTimeout is how long a server may take to open its store and be ready.
 const startTimeout = 30 * time.Second
 
-// A readyLine is what `kith serve --json` prints when it is ready.
+// readyLine is the output of `kith serve --json` when it is ready.
 type readyLine struct {
 	WebSocket string `json:"websocket"`
 	HTTP      string `json:"http"`
@@ -136,6 +136,7 @@ func start(t testing.TB, origins ...string) *server {
 // defaultServer is the server for tests that do not need their own.
 var defaultServer sharedServer
 
+// sharedServer is a server that starts on first use and serves many tests.
 type sharedServer struct {
 	once   sync.Once
 	server *server

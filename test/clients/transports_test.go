@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// A transport is one way to call methods: a protocol with an encoding.
+// transport is a protocol and an encoding for calling methods.
 type transport struct {
 	name string
 	call func(t *testing.T, who *person, method string, req object) (object, error)
@@ -76,8 +76,7 @@ func outcome(t *testing.T, w *fixture, reply object, err error) string {
 	return r.Code + " " + w.anonymous(r.Detail)
 }
 
-// A fixture is a new group, with one person in each role that the rules distinguish. Each
-// door gets its own.
+// fixture is a new group with one user per role. Each transport gets its own.
 type fixture struct {
 	people map[string]*person
 	group  uint64
@@ -127,8 +126,7 @@ func (f *fixture) anonymous(s string) string {
 // times matches Unix times in milliseconds, which always differ.
 var times = regexp.MustCompile(`\b1[0-9]{12}\b`)
 
-// A accessCase is a call that each of roles makes, with the expected codes in the same
-// order.
+// accessCase is a call that every role makes, with the expected codes in the order of roles.
 type accessCase struct {
 	method string
 	req    func(w *fixture, caller string) object

@@ -1,4 +1,5 @@
-// Package compare runs the same loads on several servers in turn, and shows the medians of the rounds side by side.
+// Package compare runs the same loads on several servers in turn, and reports the median of the
+// rounds for each.
 package compare
 
 import (

@@ -1,8 +1,9 @@
-// Package protocols has the client's side of each peer's protocol, as a talk.PeerProtocol. It does no I/O.
+// Package protocols implements the client side of each peer's protocol as a simclient.PeerProtocol.
+// It does no I/O.
 //
-// Each has only what a load needs: to sign in, to join one conversation, to send, and to answer what the server demands of every
-// client. The makers' own clients would cost more than most of the servers, on the same processors. So frames are read in place, and a
-// message allocates nothing.
+// Each client only signs in, joins one conversation, sends, and gives the responses that the server
+// requires. The official clients would use more CPU than most of the servers, so these parse frames
+// in place and do not allocate per message.
 package protocols
 
 import "fmt"

@@ -31,7 +31,8 @@ func nextPacket(b []byte) (first byte, content packetReader, n int) {
 	return b[0], packetReader{rest: b[1+head : n]}, n
 }
 
-// A packetReader is read field by field. Beyond its end all fields are empty, and it is cut.
+// packetReader reads a packet field by field. Reading past the end yields empty fields and sets
+// truncated.
 type packetReader struct {
 	rest      []byte
 	truncated bool

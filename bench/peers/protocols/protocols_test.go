@@ -11,7 +11,7 @@ import (
 	"kith/loadtest/talk"
 )
 
-// A transcript writes down what a client does, like the files in testdata.
+// transcript records a client's actions in the format of the files in testdata.
 type transcript struct{ lines []string }
 
 func (tra *transcript) add(format string, args ...any) error {

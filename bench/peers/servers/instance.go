@@ -28,7 +28,7 @@ const (
 	lastWordsBytes = 600
 )
 
-// A instance is the folder and the processes of one peer.
+// instance holds the directory and the processes of one peer.
 type instance struct {
 	Options
 	dir       string

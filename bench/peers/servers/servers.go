@@ -1,5 +1,5 @@
-// Package servers starts the servers of a comparison, each on an empty store, on loopback, and set up to its own advantage.
-// ../README.md gives the reasons for the settings.
+// Package servers starts each server of a comparison on loopback, with an empty store and its most
+// favourable settings. ../README.md explains the settings.
 package servers
 
 import (
@@ -32,14 +32,14 @@ type Kind struct {
 	Start func(context.Context, Options) (*Handle, error) `json:"-"`
 }
 
-// Options says what a server is started for.
+// Options describes the load that a server is started for.
 type Options struct {
 	Dir         string // below which its store is; empty for the folder for temporary files
 	Connections int
 	Idle        bool // its memory is measured
 }
 
-// Handle is a server that has been started.
+// Handle is a started server.
 type Handle struct {
 	Server *loadtest.Server
 	Codec  simclient.Codec
@@ -90,7 +90,7 @@ func echo(program string) Kind {
 	}
 }
 
-// A clientConfig is what a load needs of a peer that has been started.
+// clientConfig tells a load how to connect to a running peer.
 type clientConfig struct {
 	address string
 	// accounts makes what people need before they connect. It is nil if they need nothing.

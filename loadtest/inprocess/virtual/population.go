@@ -1,8 +1,8 @@
-// Package virtual signs users in to a server in the same process, and lets them write to each other. Their sessions and
-// frames are real, and the oracle checks every message. But they have no sockets, no tokens to verify and no pings.
+// Package virtual simulates users of an in-process server. Sessions and frames are real and the
+// oracle checks every message, but there are no sockets, token checks or pings.
 //
-// The users are in pairs. A pair that is silent costs only its sessions and a few words, so that a million fit into memory.
-// A pair that talks sits at a table, which has what packages talk and oracle need.
+// Users form pairs. An idle pair costs little more than its sessions, so a million users fit in
+// memory. An active pair occupies a slot, which holds the state for packages simclient and oracle.
 package virtual
 
 import (
@@ -30,7 +30,8 @@ const (
 	leaseLife = 30 * 24 * time.Hour
 )
 
-// A Population is the users of one server. The goroutine that calls Talk is their event loop; no other may use it.
+// Population holds the users of one server. The goroutine that calls Run is their event loop; no
+// other goroutine may use it.
 type Population struct {
 	Hub       *session.Hub
 	Tenant    entity.Tenant
@@ -51,7 +52,8 @@ type Population struct {
 	dirty []*fakeConn
 }
 
-// A Round is some visits. In a visit, the two people of a pair send each other messages, and wait until all have arrived.
+// Round is a series of exchanges. In each, the users of a pair send each other messages and wait
+// for their delivery.
 type Round struct {
 	Slots     int                 // visits at the same time; at most as many as there are pairs
 	Exchanges int                 // in all

@@ -31,14 +31,14 @@ type pair struct {
 	conns        [2]fakeConn
 }
 
-// A fakeConn takes the place of one user's socket.
+// fakeConn replaces one user's socket.
 type fakeConn struct {
 	pair    *pair
 	session *session.Session
 	member  int
 }
 
-// A slot is where one pair after the other talks.
+// slot holds the state of an active pair. Pairs use it one after another.
 type slot struct {
 	population *Population
 	round      *round
@@ -161,7 +161,7 @@ func (s *slot) fail(err error) {
 	}
 }
 
-// A clientConn is the user's side of a seat.
+// clientConn is the client's end of a fakeConn.
 type clientConn struct{ conn *fakeConn }
 
 // Write implements talk.Link. It does what package socket does with the bytes of a client.
