@@ -19,7 +19,7 @@ import (
 	"kith/gateway/auth"
 	"kith/gateway/session"
 	"kith/gateway/wire"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 	"kith/storage"
 )
 

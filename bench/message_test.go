@@ -10,7 +10,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/wire"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // dialects are the two encodings that nearly all clients use: SDKs use protobuf for

@@ -6,7 +6,7 @@ import (
 	"kith/actors/pb"
 	"kith/gateway/wire"
 	"kith/loadtest/oracle"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // textBytes is the size of a message's text.

@@ -10,7 +10,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/wire"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // timed measures the CPU time of this thread for one call of f, so that other work on

@@ -12,7 +12,7 @@ import (
 	"kith/actors/policy"
 	"kith/gateway/session"
 	"kith/gateway/wire"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // BenchmarkStages takes the same path as BenchmarkMessage, but handles a group of

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/loadtest/exit"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 const (

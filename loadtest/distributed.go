@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"time"
 
+	"kith/loadtest/coordinator"
 	"kith/loadtest/exit"
 	"kith/loadtest/result"
-	"kith/loadtest/talk"
-	"kith/loadtest/team"
+	"kith/loadtest/simclient"
 )
 
 const (

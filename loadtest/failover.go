@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"kith/loadtest/result"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"kith/actors/entity"
 	"kith/actors/pb"
 	"kith/gateway/wire"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // fakeServer serves pairs of users, and can be made to lose, change or repeat messages. It uses the

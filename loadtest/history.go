@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"kith/actors/pb"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"kith/loadtest/exit"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // firstPart determines when an idle load measures the server's memory for the first

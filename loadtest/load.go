@@ -16,7 +16,7 @@ import (
 	"kith/loadtest/exit"
 	"kith/loadtest/oracle"
 	"kith/loadtest/result"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"kith/gateway/wire"
 	"kith/loadtest/echo"
 	"kith/loadtest/oracle"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 var codecs = map[string]simclient.Centrifuge{

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // A Peer is a server that is not Kith. Direct, Group and Idle can measure one, with the codec talk.Echo. bench/peers has them.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"kith/loadtest/result"
+	"kith/loadtest/simclient"
 	"kith/loadtest/slo"
-	"kith/loadtest/talk"
 )
 
 // A Plan describes a load.

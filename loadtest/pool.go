@@ -16,7 +16,7 @@ import (
 	"kith/gateway/socket/tlsloop"
 	"kith/loadtest/echo"
 	"kith/loadtest/exit"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 const (

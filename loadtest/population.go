@@ -14,7 +14,7 @@ import (
 	"kith/loadtest/exit"
 	"kith/loadtest/oracle"
 	"kith/loadtest/result"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // returnTimeout bounds the wait for those who come back. It is the longest time that a histogram holds.

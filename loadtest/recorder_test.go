@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"kith/loadtest/result"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 func TestRecorder_ComputesRatesAcrossStallAndRestart(t *testing.T) {

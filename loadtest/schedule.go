@@ -14,7 +14,7 @@ import (
 
 	"kith/loadtest/exit"
 	"kith/loadtest/result"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"kith/loadtest/exit"
 	"kith/loadtest/oracle"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // stalling returns a server that does nothing for a time at the nth publication to somebody. It holds its lock meanwhile.

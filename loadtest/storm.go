@@ -6,7 +6,7 @@ import (
 
 	"kith/loadtest/exit"
 	"kith/loadtest/result"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 const (

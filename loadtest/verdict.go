@@ -7,8 +7,8 @@ import (
 	"syscall"
 
 	"kith/loadtest/exit"
+	"kith/loadtest/simclient"
 	"kith/loadtest/slo"
-	"kith/loadtest/talk"
 )
 
 // Evaluate says how a run has ended, from its report and its error. The error that it returns has the exit code. A report keeps its figures only

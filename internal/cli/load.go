@@ -20,7 +20,7 @@ import (
 	"kith/loadtest/exit"
 	"kith/loadtest/features"
 	"kith/loadtest/inprocess"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // LoadCmd is the load tool.

@@ -13,7 +13,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"kith/loadtest/exit"
-	"kith/loadtest/page"
+	"kith/loadtest/htmlreport"
 	"kith/loadtest/result"
 )
 

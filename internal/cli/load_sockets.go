@@ -15,7 +15,7 @@ import (
 	"kith/internal/server"
 	"kith/loadtest"
 	"kith/loadtest/exit"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // processFlags are the flags of the loads that several processes can carry out together.

@@ -27,7 +27,7 @@ import (
 
 	"kith/gateway/wire"
 	"kith/loadtest"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 var (

@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"kith/gateway/wire"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // Centrifugo is a client of Centrifugo, with protobuf on a WebSocket. Its token subscribes it to the channel, and it publishes there

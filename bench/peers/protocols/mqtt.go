@@ -3,7 +3,7 @@ package protocols
 import (
 	"encoding/binary"
 
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // MQTT is a client of MQTT 5, with a topic for each conversation and "at least once" in both directions. It does not receive its own

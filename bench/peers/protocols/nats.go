@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // NATS is a client of NATS. It publishes to its conversation's subject, which a stream stores and acknowledges, and subscribes to the

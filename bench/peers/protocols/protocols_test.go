@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // transcript records a client's actions in the format of the files in testdata.

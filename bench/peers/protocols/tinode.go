@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"kith/gateway/wire"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // Tinode is a client of Tinode, with JSON on a WebSocket. It attaches to one topic. It does not receive its own messages, and sends no

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"kith/gateway/wire"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // upgrade returns the request for a WebSocket. Each header ends with its line.

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"strconv"
 
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // WuKong is a client of WuKongIM's binary protocol, for a server that does not encrypt. It does not receive its own messages.

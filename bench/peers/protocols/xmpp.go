@@ -5,7 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // XMPP is a client of ejabberd. In a room, a message is acknowledged when the room returns it. Otherwise it is acknowledged by stream

@@ -11,7 +11,7 @@ import (
 	"os/exec"
 
 	"kith/bench/peers/protocols"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 func centrifugo() Kind {

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"kith/bench/peers/protocols"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 func ejabberd() Kind {

@@ -12,7 +12,7 @@ import (
 
 	"kith/bench/peers/protocols"
 	"kith/loadtest"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 func TestUsage_IncludesChildProcesses(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"os/user"
 
 	"kith/bench/peers/protocols"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 func mosquitto() Kind {

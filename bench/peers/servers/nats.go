@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"kith/bench/peers/protocols"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 func nats(synced bool) Kind {

@@ -14,7 +14,7 @@ import (
 
 	"kith/gateway/wire"
 	"kith/loadtest"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // A Kind is a server with one set-up.

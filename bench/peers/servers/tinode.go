@@ -18,7 +18,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"kith/bench/peers/protocols"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 func tinode() Kind {

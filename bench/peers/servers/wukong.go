@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"kith/bench/peers/protocols"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 func wukong() Kind {

@@ -18,7 +18,7 @@ import (
 	"kith/gateway/session"
 	"kith/loadtest/exit"
 	"kith/loadtest/oracle"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 const (

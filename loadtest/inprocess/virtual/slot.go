@@ -7,7 +7,7 @@ import (
 	"kith/gateway/session"
 	"kith/gateway/wire"
 	"kith/loadtest/oracle"
-	"kith/loadtest/talk"
+	"kith/loadtest/simclient"
 )
 
 // maxFrameBytes is the largest frame that package socket accepts.
