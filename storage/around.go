@@ -19,23 +19,23 @@ type Gap struct {
 // SkipDamaged returns a reader that skips damaged rows as if they did not exist. lost is
 // called once for each gap that a scan of the whole store finds. One goroutine at a time may read.
 func SkipDamaged(v *View, lost func(Gap)) entity.Reader {
-	return &around{view: v, lost: lost}
+	return &skipReader{view: v, lost: lost}
 }
 
-type around struct {
+type skipReader struct {
 	view *View
 	lost func(Gap)
-	gaps []gap // measured so far
+	gaps []measuredGap // measured so far
 }
 
-// A gap leads from a key at which reading fails to the next readable row in one direction.
-type gap struct {
+// A measuredGap leads from a key at which reading fails to the next readable row in one direction.
+type measuredGap struct {
 	reverse    bool
 	from, next []byte // next is nil if there is none
 }
 
 // has reports whether a scan that has failed at a key is in the gap.
-func (g gap) has(key []byte, reverse bool) bool {
+func (g measuredGap) has(key []byte, reverse bool) bool {
 	switch {
 	case reverse != g.reverse:
 		return false
@@ -46,7 +46,7 @@ func (g gap) has(key []byte, reverse bool) bool {
 }
 
 // Get implements entity.Reader.
-func (a *around) Get(key []byte) ([]byte, bool, error) {
+func (a *skipReader) Get(key []byte) ([]byte, bool, error) {
 	val, ok, err := a.view.Get(key)
 	if errors.Is(err, errDamagedRows) {
 		return nil, false, nil // The scan of the whole store reports it.
@@ -55,7 +55,7 @@ func (a *around) Get(key []byte) ([]byte, bool, error) {
 }
 
 // Scan implements entity.Reader.
-func (a *around) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (a *skipReader) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	everything := lower == nil && upper == nil
 	for {
 		last := lower
@@ -69,7 +69,7 @@ func (a *around) Scan(lower, upper []byte, reverse bool, yield func(key, val []b
 		if !errors.Is(err, errDamagedRows) {
 			return err
 		}
-		next, skipErr := a.across(last, reverse)
+		next, skipErr := a.nextReadable(last, reverse)
 		if skipErr != nil {
 			return skipErr
 		}
@@ -87,15 +87,15 @@ func (a *around) Scan(lower, upper []byte, reverse bool, yield func(key, val []b
 	}
 }
 
-// across returns the next readable row after the gap at a key, or nil. It measures each gap once:
+// nextReadable returns the next readable row after the gap at a key, or nil. It measures each gap once:
 // that takes hundreds of reads of the bad block, and at each Pebble looks for a flipped bit.
-func (a *around) across(key []byte, reverse bool) ([]byte, error) {
-	if i := slices.IndexFunc(a.gaps, func(g gap) bool { return g.has(key, reverse) }); i >= 0 {
+func (a *skipReader) nextReadable(key []byte, reverse bool) ([]byte, error) {
+	if i := slices.IndexFunc(a.gaps, func(g measuredGap) bool { return g.has(key, reverse) }); i >= 0 {
 		return a.gaps[i].next, nil
 	}
 	next, err := a.skip(key, reverse)
 	if err == nil {
-		a.gaps = append(a.gaps, gap{reverse, bytes.Clone(key), next})
+		a.gaps = append(a.gaps, measuredGap{reverse, bytes.Clone(key), next})
 	}
 	return next, err
 }
@@ -107,7 +107,7 @@ const keyBytes = 32
 // skip finds the next readable row after a damaged block, which begins at or after the
 // key from. It doubles the distance until a row is readable, then narrows it by
 // bisection.
-func (a *around) skip(from []byte, reverse bool) (next []byte, err error) {
+func (a *skipReader) skip(from []byte, reverse bool) (next []byte, err error) {
 	start := new(big.Int).SetBytes(append(bytes.Clone(from[:min(len(from), keyBytes)]), make([]byte, keyBytes-min(len(from), keyBytes))...))
 	if from == nil && reverse {
 		start.Lsh(big.NewInt(1), 8*keyBytes)
@@ -148,7 +148,7 @@ func (a *around) skip(from []byte, reverse bool) (next []byte, err error) {
 }
 
 // seek finds the first row at or after a key or, in reverse, the last one before it.
-func (a *around) seek(key []byte, reverse bool) (next []byte, readable bool, err error) {
+func (a *skipReader) seek(key []byte, reverse bool) (next []byte, readable bool, err error) {
 	it, err := a.view.snap.NewIter(nil)
 	if err != nil {
 		return nil, false, err

@@ -21,15 +21,15 @@ const (
 	benchValueBytes    = 150
 )
 
-// messages generates the rows of messages in random conversations.
-type messages struct {
+// messageGenerator generates the rows of messages in random conversations.
+type messageGenerator struct {
 	rng  *rand.Rand
 	text []byte
 	next [benchConversations]uint64
 }
 
-func newMessages() *messages {
-	m := &messages{rng: rand.New(rand.NewPCG(1, 2)), text: make([]byte, 1<<20)}
+func newMessages() *messageGenerator {
+	m := &messageGenerator{rng: rand.New(rand.NewPCG(1, 2)), text: make([]byte, 1<<20)}
 	for i := range m.text { // words of few letters, which compress like text
 		m.text[i] = "etaoin shrdlu"[m.rng.IntN(13)]
 	}
@@ -45,14 +45,14 @@ func messageKey(conversation, seq uint64) []byte {
 	return k
 }
 
-func (m *messages) write() entity.Write {
+func (m *messageGenerator) write() entity.Write {
 	c := m.rng.Uint64N(benchConversations)
 	m.next[c]++
 	at := m.rng.IntN(len(m.text) - benchValueBytes)
 	return entity.Write{Key: messageKey(c, m.next[c]), Val: m.text[at : at+benchValueBytes]}
 }
 
-func (m *messages) group(n int) []entity.Write {
+func (m *messageGenerator) group(n int) []entity.Write {
 	group := make([]entity.Write, n)
 	for i := range group {
 		group[i] = m.write()
@@ -109,7 +109,7 @@ func BenchmarkCommit(b *testing.B) {
 }
 
 // loaded returns a store with a million messages.
-func loaded(b *testing.B) (*DB, *messages) {
+func loaded(b *testing.B) (*DB, *messageGenerator) {
 	b.Helper()
 	d, m := openBench(b), newMessages()
 	for range 1000 {

@@ -49,17 +49,17 @@ func oldStore(t *testing.T, clean bool) (fs *vfs.MemFS, groups int) {
 	return fs, groups
 }
 
-// A breakage is damage to one file.
-type breakage struct {
+// A corruption is damage to one file.
+type corruption struct {
 	what string
 	do   func(b []byte) []byte // nil: the file is deleted
 }
 
-// breakages returns ways to damage a file of the given size.
-func breakages(size int) []breakage {
-	all := []breakage{{"missing", func([]byte) []byte { return nil }}}
+// corruptions returns ways to damage a file of the given size.
+func corruptions(size int) []corruption {
+	all := []corruption{{"missing", func([]byte) []byte { return nil }}}
 	cut := func(at int) {
-		all = append(all, breakage{fmt.Sprintf("cut off at %d of %d", at, size), func(b []byte) []byte { return b[:at] }})
+		all = append(all, corruption{fmt.Sprintf("cut off at %d of %d", at, size), func(b []byte) []byte { return b[:at] }})
 	}
 	for i := range min(size, rounds(20, 200)) {
 		cut(size * i / rounds(20, 200))
@@ -69,10 +69,10 @@ func breakages(size int) []breakage {
 	}
 	for i := range min(size, rounds(6, 60)) {
 		at := size * i / rounds(6, 60)
-		all = append(all, breakage{fmt.Sprintf("bit flipped at %d of %d", at, size), func(b []byte) []byte {
+		all = append(all, corruption{fmt.Sprintf("bit flipped at %d of %d", at, size), func(b []byte) []byte {
 			b[at] ^= 1 << (at % 8)
 			return b
-		}}, breakage{fmt.Sprintf("sector zeroed at %d of %d", at, size), func(b []byte) []byte {
+		}}, corruption{fmt.Sprintf("sector zeroed at %d of %d", at, size), func(b []byte) []byte {
 			clear(b[at-at%sector : min(len(b), at-at%sector+sector)])
 			return b
 		}})
@@ -95,7 +95,7 @@ func TestADamagedStoreNeverLies(t *testing.T) {
 		found := map[string]int{}
 		for _, name := range names {
 			b := read(t, whole, "db/"+name)
-			for _, br := range breakages(len(b)) {
+			for _, br := range corruptions(len(b)) {
 				what := fmt.Sprintf("clean stop %v, %s %s", clean, name, br.what)
 				fs := whole.CrashClone(vfs.CrashCloneCfg{})
 				if bad := br.do(bytes.Clone(b)); bad != nil {
@@ -201,7 +201,7 @@ func neededTables(t *testing.T, store *vfs.MemFS) []string {
 
 // tornMayBe reports whether the damage to the newest log could come from a power cut:
 // the log ends somewhere, and nothing follows.
-func tornMayBe(b []byte, br breakage) bool {
+func tornMayBe(b []byte, br corruption) bool {
 	bad := br.do(bytes.Clone(b))
 	if bad == nil {
 		return false

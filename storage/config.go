@@ -133,13 +133,13 @@ func setDefault[T comparable](v *T, to T) {
 // Tuning for two cores and small rows. Measured on a 2-core machine with
 // BenchmarkCommit, BenchmarkGet and BenchmarkScan.
 const (
-	memTables        = 4  // before writes stop, so that a burst can outlast a slow flush
-	bloomBitsPerKey  = 10 // 1 % false positives
-	l0Compaction     = 4  // sublevels of L0 that start a compaction
-	l0Fleeting       = 16 // the same with Config.Fleeting
-	l0StopWrites     = 24 // sublevels of L0 that stop writes
-	compactionsLeast = 1
-	compactionsMost  = 2 // both cores, when compactions are behind
+	memTables       = 4  // before writes stop, so that a burst can outlast a slow flush
+	bloomBitsPerKey = 10 // 1 % false positives
+	l0Compaction    = 4  // sublevels of L0 that start a compaction
+	l0ShortLived    = 16 // the same with Config.Fleeting
+	l0StopWrites    = 24 // sublevels of L0 that stop writes
+	minCompactions  = 1
+	maxCompactions  = 2 // both cores, when compactions are behind
 )
 
 // pebbleOptions returns the options for Pebble. Values are stored together with their
@@ -159,7 +159,7 @@ func (d *DB) pebbleOptions(fresh bool) *pebble.Options {
 		MaxOpenFiles:                d.cfg.MaxOpenFiles,
 		L0CompactionThreshold:       l0Compaction,
 		L0StopWritesThreshold:       l0StopWrites,
-		CompactionConcurrencyRange:  func() (int, int) { return compactionsLeast, compactionsMost },
+		CompactionConcurrencyRange:  func() (int, int) { return minCompactions, maxCompactions },
 
 		// A manifest is replaced as soon as most of it is about tables that are gone. It has their
 		// first and last keys, and Purge has no other way to get rid of it.
@@ -187,7 +187,7 @@ func (d *DB) pebbleOptions(fresh bool) *pebble.Options {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(bloomBitsPerKey)
 	}
 	if d.cfg.ShortLived {
-		o.L0CompactionThreshold = l0Fleeting
+		o.L0CompactionThreshold = l0ShortLived
 		o.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	}
 	if d.cfg.tune != nil {

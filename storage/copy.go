@@ -31,7 +31,7 @@ func Copy(from, to string, progress func(CopyProgress)) (done CopyProgress, err 
 		return done, fmt.Errorf("open the store in %s: %w", from, err)
 	}
 	defer func() { err = errors.Join(err, dir.lock.Close()) }()
-	err = draft(cfg.disk(), to, func(draft string) (err error) {
+	err = createDirAtomically(cfg.disk(), to, func(draft string) (err error) {
 		done, err = copyFiles(cfg.Dir, draft, progress)
 		if err != nil {
 			return err
@@ -47,9 +47,9 @@ func Copy(from, to string, progress func(CopyProgress)) (done CopyProgress, err 
 	return done, nil
 }
 
-// draft fills a directory under a temporary name and renames it when it is complete and
+// createDirAtomically fills a directory under a temporary name and renames it when it is complete and
 // durable. It first removes what an earlier attempt has left.
-func draft(disk vfs.FS, to string, fill func(draft string) error) error {
+func createDirAtomically(disk vfs.FS, to string, fill func(draft string) error) error {
 	files, err := disk.List(to)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -61,7 +61,7 @@ func draft(disk vfs.FS, to string, fill func(draft string) error) error {
 	if err := disk.RemoveAll(made); err != nil {
 		return err
 	}
-	if err := makeInside(disk, made); err != nil {
+	if err := makeDirWithParent(disk, made); err != nil {
 		return err
 	}
 	if err := fill(made); err != nil {
@@ -76,9 +76,9 @@ func draft(disk vfs.FS, to string, fill func(draft string) error) error {
 	return syncDir(disk, disk.PathDir(to))
 }
 
-// makeInside creates a directory durably. If its parent does not exist, both appear in
+// makeDirWithParent creates a directory durably. If its parent does not exist, both appear in
 // one step: in an empty data folder a server would create a new store.
-func makeInside(disk vfs.FS, dir string) error {
+func makeDirWithParent(disk vfs.FS, dir string) error {
 	around := disk.PathDir(dir)
 	if _, err := disk.Stat(around); !errors.Is(err, fs.ErrNotExist) {
 		return errors.Join(err, makeDir(&Config{FS: disk, Dir: dir}, disk))
@@ -100,7 +100,7 @@ func copyFiles(from, to string, progress func(CopyProgress)) (done CopyProgress,
 		return done, err
 	}
 	for _, f := range files {
-		if ours(f.Name()) || f.Name() == identityFile || !f.Type().IsRegular() {
+		if allowedInNewStore(f.Name()) || f.Name() == identityFile || !f.Type().IsRegular() {
 			continue
 		}
 		n, err := copyFile(filepath.Join(from, f.Name()), filepath.Join(to, f.Name()))

@@ -81,14 +81,14 @@ func contents(t *testing.T, dir string) string {
 	return b.String()
 }
 
-// A sealed disk is read-only.
-type sealed struct{ vfs.FS }
+// A readOnlyFS disk is read-only.
+type readOnlyFS struct{ vfs.FS }
 
-func (sealed) Lock(name string) (io.Closer, error) {
+func (readOnlyFS) Lock(name string) (io.Closer, error) {
 	return nil, &fs.PathError{Op: "open", Path: name, Err: syscall.EROFS}
 }
 
-func (sealed) Create(name string, _ vfs.DiskWriteCategory) (vfs.File, error) {
+func (readOnlyFS) Create(name string, _ vfs.DiskWriteCategory) (vfs.File, error) {
 	return nil, &fs.PathError{Op: "open", Path: name, Err: syscall.EROFS}
 }
 
@@ -97,7 +97,7 @@ func TestABackupOnAReadOnlyDiskCanBeRead(t *testing.T) {
 	d := mustOpen(t, small(mem))
 	mustCommit(t, d, row("a", "1"))
 	mustClose(t, d)
-	cfg := small(sealed{mem})
+	cfg := small(readOnlyFS{mem})
 	if _, err := Open(cfg); !errors.Is(err, syscall.EROFS) {
 		t.Errorf("Open to write = %v, want EROFS", err)
 	}

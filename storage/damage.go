@@ -64,7 +64,7 @@ func checkFiles(disk vfs.FS, dir string, id identity, bad func(file string, err 
 }
 
 // check compares a file with what was known to be durable of it.
-func (f durable) check(disk vfs.FS, dir string) error {
+func (f syncedPrefix) check(disk vfs.FS, dir string) error {
 	is, err := measure(disk, disk.PathJoin(dir, f.name), f.bytes)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -95,7 +95,7 @@ func checkLog(log wal.LogicalLog, mark []byte) error {
 	}
 	end, header, err := endOfRecords(f, uint32(log.Num))
 	if err == nil {
-		err = lookBehind(f, path, end, header, mark)
+		err = checkAfterBadRecord(f, path, end, header, mark)
 	}
 	return errors.Join(err, f.Close())
 }
@@ -143,10 +143,10 @@ func endOfRecords(f vfs.File, log uint32) (end int64, header int, err error) {
 	}
 }
 
-// lookBehind returns ErrDamaged if a group begins after the record at bad, which may
+// checkAfterBadRecord returns ErrDamaged if a group begins after the record at bad, which may
 // itself be torn. A record that crosses the end of a block contains a chunk header
 // there, perhaps in the middle of a mark, so the headers are removed first.
-func lookBehind(f vfs.File, path string, bad int64, header int, mark []byte) error {
+func checkAfterBadRecord(f vfs.File, path string, bad int64, header int, mark []byte) error {
 	b, start, err := readFrom(f, bad)
 	if err != nil {
 		return err
@@ -161,7 +161,7 @@ func lookBehind(f vfs.File, path string, bad int64, header int, mark []byte) err
 		groups = append(groups, b[min(at+header, len(b)):min(next, len(b))]...)
 		at = next
 	}
-	if len(groups) > markAt && bytes.Contains(groups[markAt+1:], mark) {
+	if len(groups) > markOffset && bytes.Contains(groups[markOffset+1:], mark) {
 		return fmt.Errorf("%w: %s has a damaged record at %d and more records after it", ErrDamaged, path, bad)
 	}
 	return nil
@@ -203,16 +203,16 @@ func wholeRecords(f vfs.File, name string) (vfs.File, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	return cutFile{f, io.NewSectionReader(f, 0, end)}, nil
+	return truncatedFile{f, io.NewSectionReader(f, 0, end)}, nil
 }
 
-type cutFile struct {
+type truncatedFile struct {
 	vfs.File
 	upTo *io.SectionReader
 }
 
-func (c cutFile) Read(b []byte) (int, error)             { return c.upTo.Read(b) }
-func (c cutFile) ReadAt(b []byte, at int64) (int, error) { return c.upTo.ReadAt(b, at) }
+func (c truncatedFile) Read(b []byte) (int, error)             { return c.upTo.Read(b) }
+func (c truncatedFile) ReadAt(b []byte, at int64) (int, error) { return c.upTo.ReadAt(b, at) }
 
 // readFrom reads a file from the start of the block that contains the position at.
 func readFrom(f vfs.File, at int64) (b []byte, start int64, err error) {

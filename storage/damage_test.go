@@ -204,7 +204,7 @@ func TestAManifestFromABackupIsRefused(t *testing.T) {
 }
 
 func TestALogBeginsWithoutTheBytesOfAnOlderOne(t *testing.T) {
-	disk := &reuses{FS: vfs.NewMem()}
+	disk := &reuseCounter{FS: vfs.NewMem()}
 	d := mustOpen(t, small(disk))
 	path, _ := newestLog(t, disk)
 	logs := 1
@@ -227,13 +227,13 @@ func TestALogBeginsWithoutTheBytesOfAnOlderOne(t *testing.T) {
 	mustClose(t, d)
 }
 
-// reuses counts how often a file is overwritten.
-type reuses struct {
+// reuseCounter counts how often a file is overwritten.
+type reuseCounter struct {
 	vfs.FS
 	count atomic.Int64
 }
 
-func (r *reuses) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
+func (r *reuseCounter) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	r.count.Add(1)
 	return r.FS.ReuseForWrite(oldname, newname, category)
 }

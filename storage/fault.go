@@ -23,9 +23,9 @@ func (d *DB) fail(err error) error {
 	return err
 }
 
-// noLog is called when a new log cannot be created. If Config.Fatal returns, noLog must
+// failLogCreation is called when a new log cannot be created. If Config.Fatal returns, failLogCreation must
 // not return the error to Pebble (see files.Create), so it blocks forever.
-func (d *DB) noLog(err error) error {
+func (d *DB) failLogCreation(err error) error {
 	err = d.fail(fmt.Errorf("begin a log: %w", err))
 	if d.serving.Load() {
 		select {}
@@ -54,22 +54,22 @@ func (l pebbleLog) Errorf(format string, args ...any) {
 // holds. If a future version of Pebble changes the text for a failed commit, the
 // committer blocks too, which is just as safe.
 func (l pebbleLog) Fatalf(format string, args ...any) {
-	err := l.d.fail(said{fmt.Sprintf(format, args...), args})
+	err := l.d.fail(fatalError{fmt.Sprintf(format, args...), args})
 	if strings.HasPrefix(format, "pebble: fatal commit error") {
 		panic(err)
 	}
 	select {}
 }
 
-// said is Pebble's fatal message together with the errors in it.
-type said struct {
+// fatalError is Pebble's fatal message together with the errors in it.
+type fatalError struct {
 	text string
 	args []any
 }
 
-func (s said) Error() string { return s.text }
+func (s fatalError) Error() string { return s.text }
 
-func (s said) Unwrap() (errs []error) {
+func (s fatalError) Unwrap() (errs []error) {
 	for _, arg := range s.args {
 		if err, ok := arg.(error); ok {
 			errs = append(errs, err)
@@ -81,9 +81,9 @@ func (s said) Unwrap() (errs []error) {
 // backgroundError is called when a flush or a compaction has failed. Pebble alone would
 // retry at once and forever, block all writers and report nothing.
 func (d *DB) backgroundError(err error) {
-	d.sheet.backgroundErrors.Inc()
+	d.metrics.backgroundErrors.Inc()
 	if isDamage(err) || errors.Is(err, ErrFull) { // A compaction: no data is lost.
-		d.pacer.rest()
+		d.pacer.pause()
 		d.log.Error("a compaction has failed; it will be retried", "err", err.Error())
 		return
 	}

@@ -13,14 +13,14 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// A durable records how much of a file is known to be on the disk.
-type durable struct {
+// A syncedPrefix records how much of a file is known to be on the disk.
+type syncedPrefix struct {
 	name  string
 	bytes int64
 	sum   uint32 // checksum of these bytes
 }
 
-// files is the file system that Pebble uses. It maintains the store's identity, which
+// trackingFS is the file system that Pebble uses. It maintains the store's identity, which
 // records how much of each manifest and each log is durable.
 //
 // Pebble needs this help. It takes the end of a manifest or log for the place where a
@@ -35,12 +35,12 @@ type durable struct {
 // New logs always begin as empty files. Pebble would overwrite the file of an old log,
 // which makes an fsync cheaper. But then old messages would follow the last record, and
 // revoked messages would stay on the disk.
-type files struct {
+type trackingFS struct {
 	vfs.FS
 	dir          string
 	fail         func(error) error            // reports a fault
 	reportDamage func(path string, err error) // reports a table that cannot be read
-	read         atomic.Pointer[string]       // the last file that was opened
+	lastOpened   atomic.Pointer[string]       // the last file that was opened
 
 	salvage bool     // read the valid part of damaged logs
 	without []string // as in Config
@@ -60,10 +60,10 @@ func isTable(name string) bool { return filepath.Ext(name) == ".sst" }
 // Create creates a file. If a log cannot be created, it reports a fault and does not
 // return the error: Pebble would panic in a state from which it cannot recover, because
 // it would then release a lock that it does not hold.
-func (f *files) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+func (f *trackingFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	file, err := f.FS.Create(name, category)
 	if err == nil && category == compactionCategory {
-		file = compacted{file}
+		file = compactionFile{file}
 	}
 	if err == nil && isTable(name) {
 		return createTable(file), nil
@@ -77,21 +77,21 @@ func (f *files) Create(name string, category vfs.DiskWriteCategory) (vfs.File, e
 		}
 		return nil, err
 	}
-	return &keptFile{File: file, of: f, durable: durable{name: f.PathBase(name)}}, nil
+	return &trackedFile{File: file, of: f, syncedPrefix: syncedPrefix{name: f.PathBase(name)}}, nil
 }
 
 // Open opens a file for reading.
-func (f *files) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
+func (f *trackingFS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
 	if slices.Contains(f.without, f.PathBase(name)) {
 		return emptyTable()
 	}
-	f.read.Store(&name)
+	f.lastOpened.Store(&name)
 	file, err := f.FS.Open(name, opts...)
 	switch {
 	case err != nil:
 		return nil, err
 	case isTable(name):
-		return table{file, name, f.reportDamage}, nil
+		return tableFile{file, name, f.reportDamage}, nil
 	case isLog(name) && f.salvage:
 		return wholeRecords(file, name)
 	}
@@ -99,7 +99,7 @@ func (f *files) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
 }
 
 // List also lists the tables that are read as empty, which may be missing.
-func (f *files) List(dir string) ([]string, error) {
+func (f *trackingFS) List(dir string) ([]string, error) {
 	names, err := f.FS.List(dir)
 	for _, name := range f.without {
 		if !slices.Contains(names, name) {
@@ -110,7 +110,7 @@ func (f *files) List(dir string) ([]string, error) {
 }
 
 // ReuseForWrite creates a new file and deletes the old one. Its contract allows this.
-func (f *files) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
+func (f *trackingFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	if err := f.Remove(oldname); err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (f *files) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCat
 
 // Remove deletes a file. The identity forgets a log first, so that it is not reported
 // as missing.
-func (f *files) Remove(name string) error {
+func (f *trackingFS) Remove(name string) error {
 	if f.PathDir(name) == f.dir {
 		if err := f.forget(f.PathBase(name)); err != nil {
 			return err
@@ -129,9 +129,9 @@ func (f *files) Remove(name string) error {
 }
 
 // Unwrap returns the underlying file system.
-func (f *files) Unwrap() vfs.FS { return f.FS }
+func (f *trackingFS) Unwrap() vfs.FS { return f.FS }
 
-func (f *files) forget(name string) error {
+func (f *trackingFS) forget(name string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	at := f.find(name)
@@ -145,12 +145,12 @@ func (f *files) forget(name string) error {
 	return f.write()
 }
 
-func (f *files) find(name string) int {
-	return slices.IndexFunc(f.id.files, func(d durable) bool { return d.name == name })
+func (f *trackingFS) find(name string) int {
+	return slices.IndexFunc(f.id.files, func(d syncedPrefix) bool { return d.name == name })
 }
 
 // synced records how much of a file has become durable.
-func (f *files) synced(d durable) error {
+func (f *trackingFS) synced(d syncedPrefix) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	at := f.find(d.name)
@@ -165,8 +165,8 @@ func (f *files) synced(d durable) error {
 	return f.write()
 }
 
-// keep writes the identity. From then on, all changes to it are written, too.
-func (f *files) keep() error {
+// persist writes the identity. From then on, all changes to it are written, too.
+func (f *trackingFS) persist() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.exists = true
@@ -174,22 +174,22 @@ func (f *files) keep() error {
 }
 
 // write writes the identity if the store has one. f.mu is held.
-func (f *files) write() error {
+func (f *trackingFS) write() error {
 	if !f.exists {
 		return nil
 	}
 	return writeIdentity(f.FS, f.dir, identityFile, f.id)
 }
 
-// A keptFile records how much of it has become durable. Only one goroutine at a time
+// A trackedFile records how much of it has become durable. Only one goroutine at a time
 // writes and syncs it.
-type keptFile struct {
+type trackedFile struct {
 	vfs.File
-	of *files
-	durable
+	of *trackingFS
+	syncedPrefix
 }
 
-func (k *keptFile) Write(b []byte) (int, error) {
+func (k *trackedFile) Write(b []byte) (int, error) {
 	sum := crc32.Update(k.sum, castagnoli, b) // Before the write, which may change b.
 	n, err := k.File.Write(b)
 	k.bytes += int64(n)
@@ -197,19 +197,19 @@ func (k *keptFile) Write(b []byte) (int, error) {
 	return n, err // After an error Pebble writes no more to this file.
 }
 
-func (k *keptFile) Sync() error { return k.synced(k.File.Sync()) }
+func (k *trackedFile) Sync() error { return k.synced(k.File.Sync()) }
 
-func (k *keptFile) SyncData() error { return k.synced(k.File.SyncData()) }
+func (k *trackedFile) SyncData() error { return k.synced(k.File.SyncData()) }
 
-func (k *keptFile) synced(err error) error {
+func (k *trackedFile) synced(err error) error {
 	if err != nil {
 		return err
 	}
-	return k.of.synced(k.durable)
+	return k.of.synced(k.syncedPrefix)
 }
 
-// survey describes the current state of all manifests and logs in a directory.
-func survey(disk vfs.FS, dir string) (all []durable, err error) {
+// measureAll describes the current state of all manifests and logs in a directory.
+func measureAll(disk vfs.FS, dir string) (all []syncedPrefix, err error) {
 	names, err := disk.List(dir)
 	if err != nil {
 		return nil, err
@@ -228,17 +228,17 @@ func survey(disk vfs.FS, dir string) (all []durable, err error) {
 }
 
 // measure reads a file, at most the given number of bytes unless that is negative.
-func measure(disk vfs.FS, path string, most int64) (d durable, err error) {
+func measure(disk vfs.FS, path string, limit int64) (d syncedPrefix, err error) {
 	f, err := disk.Open(path, vfs.SequentialReadsOption)
 	if err != nil {
 		return d, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	var in io.Reader = f
-	if most >= 0 {
-		in = io.LimitReader(f, most)
+	if limit >= 0 {
+		in = io.LimitReader(f, limit)
 	}
 	sum := crc32.New(castagnoli)
 	n, err := io.Copy(sum, in)
-	return durable{disk.PathBase(path), n, sum.Sum32()}, err
+	return syncedPrefix{disk.PathBase(path), n, sum.Sum32()}, err
 }

@@ -9,19 +9,19 @@ import (
 	"kith/actors/entity"
 )
 
-// writer converts groups to batches. It reuses its memory.
-type writer struct {
+// batchWriter converts groups to batches. It reuses its memory.
+type batchWriter struct {
 	batch *pebble.Batch
 	mark  []byte  // begins each group in the log before which all is synced; never stored as a row
 	order []int32 // indices of the group, sorted by key
 }
 
-// markAt is the offset of a group's mark in its record: after the header of the batch
+// markOffset is the offset of a group's mark in its record: after the header of the batch
 // (12 bytes) and the kind and length of the mark.
-const markAt = 14
+const markOffset = 14
 
 // fill fills the batch with a group and returns how many operations it has.
-func (w *writer) fill(group []entity.Write, marked bool) (rows int, err error) {
+func (w *batchWriter) fill(group []entity.Write, marked bool) (rows int, err error) {
 	w.batch.Reset()
 	if marked { // A power cut may tear an unsynced group and leave later ones, which must not look like damage.
 		if err := w.batch.LogData(w.mark, nil); err != nil {
@@ -38,7 +38,7 @@ func isRange(r entity.Write) bool { return r.End != nil }
 
 // inOrder adds the writes in their order: a range deletes rows that were written before
 // it, but not those written after it.
-func (w *writer) inOrder(group []entity.Write) (rows int, err error) {
+func (w *batchWriter) inOrder(group []entity.Write) (rows int, err error) {
 	for i := range group {
 		if r := &group[i]; r.End != nil && bytes.Compare(r.Key, r.End) >= 0 {
 			continue // An empty range has no rows, and Pebble refuses it.
@@ -58,7 +58,7 @@ func (w *writer) inOrder(group []entity.Write) (rows int, err error) {
 // order, for groups of 50 and of 200: 4.5 : 4.4 and 2.8 : 2.7 if no key repeats (sorted
 // keys are too far apart to help the memtable), 2.4 : 3.0 and 1.5 : 1.7 if each key is
 // written three times.
-func (w *writer) sorted(group []entity.Write) (rows int, err error) {
+func (w *batchWriter) sorted(group []entity.Write) (rows int, err error) {
 	w.order = w.order[:0]
 	for i := range group {
 		w.order = append(w.order, int32(i))
@@ -81,7 +81,7 @@ func (w *writer) sorted(group []entity.Write) (rows int, err error) {
 	return rows, nil
 }
 
-func (w *writer) add(r *entity.Write) error {
+func (w *batchWriter) add(r *entity.Write) error {
 	switch {
 	case r.End != nil:
 		return w.batch.DeleteRange(r.Key, r.End, nil)

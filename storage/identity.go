@@ -37,12 +37,12 @@ var (
 )
 
 // A directory is a store when it contains identityFile. While a store is being created,
-// the directory contains birthFile instead; its other files are then incomplete,
+// the directory contains creationMarker instead; its other files are then incomplete,
 // contain no acknowledged data, and may be deleted. So a store that has lost its data
 // is not mistaken for a new one, and an incomplete one is not reported as damaged.
 const (
-	identityFile = "KITH"
-	birthFile    = "KITH.birth"
+	identityFile   = "KITH"
+	creationMarker = "KITH.birth"
 )
 
 // TempSuffix is added to the names of these files, and of a directory into which a
@@ -65,7 +65,7 @@ type directory struct {
 // a foreign directory.
 func openDir(cfg *Config) (*directory, error) {
 	disk := cfg.disk()
-	if err := checkHalf(cfg, disk); err != nil {
+	if err := checkIncompleteRestore(cfg, disk); err != nil {
 		return nil, err
 	}
 	if err := makeDir(cfg, disk); err != nil {
@@ -85,9 +85,9 @@ func openDir(cfg *Config) (*directory, error) {
 	return dir, nil
 }
 
-// checkHalf refuses to create a store where an interrupted copy was to be, or inside a
+// checkIncompleteRestore refuses to create a store where an interrupted copy was to be, or inside a
 // parent directory that was to be created with it.
-func checkHalf(cfg *Config, disk vfs.FS) error {
+func checkIncompleteRestore(cfg *Config, disk vfs.FS) error {
 	if _, err := disk.Stat(disk.PathJoin(cfg.Dir, identityFile)); err == nil || cfg.MustExist {
 		return nil
 	}
@@ -195,17 +195,17 @@ func (dir *directory) inspect(cfg *Config, disk vfs.FS) error {
 		if err := checkFiles(disk, cfg.Dir, dir.found, cfg.Salvage); err != nil || cfg.ReadOnly {
 			return err
 		}
-		return remove(disk, disk.PathJoin(cfg.Dir, birthFile))
+		return remove(disk, disk.PathJoin(cfg.Dir, creationMarker))
 	}
 	dir.fresh, dir.found = true, identity{format: FormatVersion, secret: cfg.secret}
-	return begin(cfg, disk)
+	return beginCreation(cfg, disk)
 }
 
-// begin marks the directory as a store that is being created. It then deletes what an
+// beginCreation marks the directory as a store that is being created. It then deletes what an
 // interrupted attempt has left, because Pebble may not be able to open its own
 // incomplete files.
-func begin(cfg *Config, disk vfs.FS) error {
-	if err := writeIdentity(disk, cfg.Dir, birthFile, identity{format: FormatVersion}); err != nil {
+func beginCreation(cfg *Config, disk vfs.FS) error {
+	if err := writeIdentity(disk, cfg.Dir, creationMarker, identity{format: FormatVersion}); err != nil {
 		return err
 	}
 	names, err := disk.List(cfg.Dir)
@@ -213,7 +213,7 @@ func begin(cfg *Config, disk vfs.FS) error {
 		return err
 	}
 	for _, name := range names {
-		if ours(name) {
+		if allowedInNewStore(name) {
 			continue
 		}
 		if err := disk.Remove(disk.PathJoin(cfg.Dir, name)); err != nil {
@@ -234,10 +234,10 @@ func isStore(cfg *Config, disk vfs.FS) (bool, error) {
 		return true, nil
 	case cfg.MustExist:
 		return false, ErrMissing
-	case slices.Contains(names, birthFile):
+	case slices.Contains(names, creationMarker):
 		return false, nil
 	}
-	foreign := slices.DeleteFunc(names, ours)
+	foreign := slices.DeleteFunc(names, allowedInNewStore)
 	if len(foreign) > 0 {
 		slices.Sort(foreign)
 		return false, fmt.Errorf("%w: it contains %s", ErrForeign, strings.Join(foreign[:min(3, len(foreign))], ", "))
@@ -245,11 +245,11 @@ func isStore(cfg *Config, disk vfs.FS) (bool, error) {
 	return false, nil
 }
 
-// ours reports whether a file may be in a directory before it is a store: the lock, the
+// allowedInNewStore reports whether a file may be in a directory before it is a store: the lock, the
 // files that this package writes, and lost+found, which the root of a file system has.
-func ours(name string) bool {
-	return name == "LOCK" || name == "lost+found" || name == birthFile || name == reserveFile ||
-		name == birthFile+TempSuffix || name == identityFile+TempSuffix
+func allowedInNewStore(name string) bool {
+	return name == "LOCK" || name == "lost+found" || name == creationMarker || name == reserveFile ||
+		name == creationMarker+TempSuffix || name == identityFile+TempSuffix
 }
 
 // checkSpace refuses to open a store on a full disk, where Pebble would retry to flush
@@ -278,21 +278,21 @@ func checkSpace(cfg *Config, disk vfs.FS) error {
 	return nil
 }
 
-// settle completes the identity when everything else is durable. A new store gets its
+// finishIdentity completes the identity when everything else is durable. A new store gets its
 // secret and its incarnation here, and a store made from a checkpoint its new
 // incarnation.
-func (d *DB) settle() error {
-	if err := d.files.draw(d.cfg.Random); err != nil {
+func (d *DB) finishIdentity() error {
+	if err := d.files.randomizeIdentity(d.cfg.Random); err != nil {
 		return err
 	}
-	if err := d.files.keep(); err != nil {
+	if err := d.files.persist(); err != nil {
 		return err
 	}
-	return remove(d.cfg.disk(), d.cfg.disk().PathJoin(d.cfg.Dir, birthFile))
+	return remove(d.cfg.disk(), d.cfg.disk().PathJoin(d.cfg.Dir, creationMarker))
 }
 
-// draw chooses the random values that the identity does not have yet.
-func (f *files) draw(random io.Reader) error {
+// randomizeIdentity chooses the random values that the identity does not have yet.
+func (f *trackingFS) randomizeIdentity(random io.Reader) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	id := &f.id
@@ -336,9 +336,9 @@ type identity struct {
 	format      uint64
 	incarnation uint64 // 0 means that the next Open chooses one
 	secret      [secretBytes]byte
-	place       place
-	copied      bool      // the file was not found where it was written; this is not stored
-	files       []durable // how much of each manifest and log is durable
+	place       fileID
+	copied      bool           // the file was not found where it was written; this is not stored
+	files       []syncedPrefix // how much of each manifest and log is durable
 }
 
 // secretBytes makes the secret impossible to guess.
@@ -351,28 +351,28 @@ func (id *identity) mark() []byte {
 	return sum[:16]
 }
 
-// place identifies the directory and the file in which the identity was written. A copy
+// fileID identifies the directory and the file in which the identity was written. A copy
 // has a different place. The zero place is unknown.
-type place struct{ dir, file uint64 }
+type fileID struct{ dir, file uint64 }
 
-// placeOf returns the place of an open file.
-func placeOf(disk vfs.FS, dir string, f vfs.File) (p place, err error) {
+// fileIDOf returns the place of an open file.
+func fileIDOf(disk vfs.FS, dir string, f vfs.File) (p fileID, err error) {
 	d, err := disk.OpenDir(dir)
 	if err != nil {
 		return p, err
 	}
-	p.dir, err = birth(d)
+	p.dir, err = birthTime(d)
 	if err == nil {
-		p.file, err = birth(f)
+		p.file, err = birthTime(f)
 	}
 	return p, errors.Join(err, d.Close())
 }
 
-// birth distinguishes a file from all others, and from its copies, by its creation
+// birthTime distinguishes a file from all others, and from its copies, by its creation
 // time, which no program can set. If the file system does not record that, birth
 // returns the inode number. That is less reliable: a copy that replaces a deleted
 // directory often gets the same inodes.
-func birth(f vfs.File) (uint64, error) {
+func birthTime(f vfs.File) (uint64, error) {
 	var x unix.Statx_t
 	if unix.Statx(int(f.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_BTIME, &x) == nil && x.Mask&unix.STATX_BTIME != 0 {
 		return uint64(x.Btime.Sec)*uint64(time.Second) + uint64(x.Btime.Nsec), nil
@@ -415,7 +415,7 @@ func parseIdentity(b []byte) (id identity, err error) {
 	secret := []byte(nil)
 	_, err = fmt.Fscanf(in, "incarnation %x\nsecret %x\nplace %d %d\n", &id.incarnation, &secret, &id.place.dir, &id.place.file)
 	for copy(id.secret[:], secret); err == nil && in.Len() > 0; {
-		var f durable
+		var f syncedPrefix
 		_, err = fmt.Fscanf(in, "file %s %d %x\n", &f.name, &f.bytes, &f.sum)
 		id.files = append(id.files, f)
 	}
@@ -431,7 +431,7 @@ func readIdentity(disk vfs.FS, path string) (identity, error) {
 		return identity{}, err
 	}
 	b, err := io.ReadAll(io.LimitReader(f, maxIdentityBytes))
-	here, placeErr := placeOf(disk, disk.PathDir(path), f)
+	here, placeErr := fileIDOf(disk, disk.PathDir(path), f)
 	if err = errors.Join(err, placeErr, f.Close()); err != nil {
 		return identity{}, err
 	}
@@ -448,7 +448,7 @@ func writeIdentity(disk vfs.FS, dir, name string, id identity) error {
 	if err != nil {
 		return err
 	}
-	if id.place, err = placeOf(disk, dir, f); err == nil {
+	if id.place, err = fileIDOf(disk, dir, f); err == nil {
 		_, err = f.Write(id.encode())
 	}
 	if err == nil {

@@ -70,44 +70,44 @@ func (d *DB) listener() *pebble.EventListener {
 		BackgroundError: d.backgroundError,
 		DataCorruption:  func(info pebble.DataCorruptionInfo) { d.reportDamage(info.Path, info.Details) },
 		WriteStallBegin: func(info pebble.WriteStallBeginInfo) {
-			d.sheet.stalls.Inc()
-			d.sheet.stalled.Set(1)
+			d.metrics.stalls.Inc()
+			d.metrics.stalled.Set(1)
 			d.log.Warn("writes have to wait for flushes or compactions", "reason", info.Reason)
 		},
-		WriteStallEnd: func() { d.sheet.stalled.Set(0) },
+		WriteStallEnd: func() { d.metrics.stalled.Set(0) },
 		DiskSlow: func(info pebble.DiskSlowInfo) {
 			// This runs on the goroutine that monitors the disk, which must not block.
 			// So the log line is written by another goroutine.
-			d.sheet.slow.Inc()
+			d.metrics.slow.Inc()
 			go d.log.Warn("the disk is slow", slog.Duration("for", info.Duration), slog.String("file", info.Path))
 		},
 		LowDiskSpace: func(info pebble.LowDiskSpaceInfo) {
-			d.sheet.lowSpace.Inc()
+			d.metrics.lowSpace.Inc()
 			d.log.Warn("the disk has little free space", "free_bytes", info.AvailBytes, "below_percent", info.PercentThreshold)
 		},
 		PossibleAPIMisuse: func(info pebble.PossibleAPIMisuseInfo) {
-			d.sheet.misuses.Inc()
+			d.metrics.misuses.Inc()
 			d.log.Error("Pebble reports a possible misuse of its API", "kind", info.Kind.String())
 		},
 	}
 }
 
-// reading is one of Pebble's metrics.
-type reading struct {
+// pebbleMetric is one of Pebble's metrics.
+type pebbleMetric struct {
 	desc *prometheus.Desc
 	kind prometheus.ValueType
 	of   func(*pebble.Metrics) float64
 }
 
-func gauge(name, help string, of func(*pebble.Metrics) float64) reading {
-	return reading{prometheus.NewDesc("kith_storage_"+name, help, nil, nil), prometheus.GaugeValue, of}
+func gauge(name, help string, of func(*pebble.Metrics) float64) pebbleMetric {
+	return pebbleMetric{prometheus.NewDesc("kith_storage_"+name, help, nil, nil), prometheus.GaugeValue, of}
 }
 
-func count(name, help string, of func(*pebble.Metrics) float64) reading {
-	return reading{prometheus.NewDesc("kith_storage_"+name, help, nil, nil), prometheus.CounterValue, of}
+func count(name, help string, of func(*pebble.Metrics) float64) pebbleMetric {
+	return pebbleMetric{prometheus.NewDesc("kith_storage_"+name, help, nil, nil), prometheus.CounterValue, of}
 }
 
-var readings = []reading{
+var pebbleMetrics = []pebbleMetric{
 	count("flushes_total", "Memtables flushed.", func(m *pebble.Metrics) float64 { return float64(m.Flush.Count) }),
 	count("compactions_total", "Compactions done.", func(m *pebble.Metrics) float64 { return float64(m.Compact.Count) }),
 	count("compaction_seconds_total", "Time spent in compactions.", func(m *pebble.Metrics) float64 { return m.Compact.Duration.Seconds() }),
@@ -140,10 +140,10 @@ type collector struct{ d *DB }
 
 // Describe implements prometheus.Collector.
 func (c collector) Describe(to chan<- *prometheus.Desc) {
-	for _, m := range c.d.sheet.own() {
+	for _, m := range c.d.metrics.own() {
 		m.Describe(to)
 	}
-	for _, r := range readings {
+	for _, r := range pebbleMetrics {
 		to <- r.desc
 	}
 	to <- fsyncDesc
@@ -156,21 +156,21 @@ func (c collector) Describe(to chan<- *prometheus.Desc) {
 // Collect implements prometheus.Collector. For a closed store it returns only the
 // metrics that this package counts itself.
 func (c collector) Collect(to chan<- prometheus.Metric) {
-	for _, m := range c.d.sheet.own() {
+	for _, m := range c.d.metrics.own() {
 		m.Collect(to)
 	}
 	m := c.d.pebbleMetrics()
 	if m == nil {
 		return
 	}
-	for _, r := range readings {
+	for _, r := range pebbleMetrics {
 		to <- prometheus.MustNewConstMetric(r.desc, r.kind, r.of(m))
 	}
 	to <- fsyncs(c.d.fsyncTimes(m)...)
 	to <- prometheus.MustNewConstMetric(freeDesc, prometheus.GaugeValue, float64(c.d.freeBytes.Load()))
 	running := time.Duration(0)
 	if began := c.d.commitBegan.Load(); began != 0 {
-		running = time.Since(c.d.born) - time.Duration(began)
+		running = time.Since(c.d.opened) - time.Duration(began)
 	}
 	to <- prometheus.MustNewConstMetric(runningDesc, prometheus.GaugeValue, running.Seconds())
 	low := 0.0
@@ -195,11 +195,11 @@ func (d *DB) pebbleMetrics() *pebble.Metrics {
 }
 
 // CountFsyncsOf adds the fsyncs of another store to the metric of this one. In a cluster, commits wait for those of its log.
-func (d *DB) CountFsyncsOf(front *DB) { d.front.Store(front) }
+func (d *DB) CountFsyncsOf(front *DB) { d.raftLog.Store(front) }
 
 func (d *DB) fsyncTimes(own *pebble.Metrics) []prometheus.Histogram {
 	all := []prometheus.Histogram{own.LogWriter.FsyncLatency}
-	if front := d.front.Load(); front != nil {
+	if front := d.raftLog.Load(); front != nil {
 		if open := front.pebbleMetrics(); open != nil {
 			all = append(all, open.LogWriter.FsyncLatency)
 		}

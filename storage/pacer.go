@@ -11,45 +11,45 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// compactionRest is how long no compaction starts after one has failed because of a
+// compactionPause is how long no compaction starts after one has failed because of a
 // damaged table or a full disk. Such a failure is harmless, but Pebble would retry at
 // once, again and again.
-const compactionRest = time.Minute
+const compactionPause = time.Minute
 
-// A pacer decides when compactions may start. It works like Pebble's own scheduler, but
+// A compactionPacer decides when compactions may start. It works like Pebble's own scheduler, but
 // it can pause them. Pebble's scheduler also uses a timer that cannot be stopped; here
 // upkeep calls look instead.
-type pacer struct {
+type compactionPacer struct {
 	*pebble.ConcurrencyLimitScheduler
 	until atomic.Int64 // end of the pause, in Unix nanoseconds
 }
 
-func newPacer() *pacer {
-	return &pacer{ConcurrencyLimitScheduler: pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()}
+func newPacer() *compactionPacer {
+	return &compactionPacer{ConcurrencyLimitScheduler: pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()}
 }
 
 // Register implements pebble.CompactionScheduler.
-func (p *pacer) Register(goroutines int, db pebble.DBForCompaction) {
-	p.ConcurrencyLimitScheduler.Register(goroutines, paced{db, p})
+func (p *compactionPacer) Register(goroutines int, db pebble.DBForCompaction) {
+	p.ConcurrencyLimitScheduler.Register(goroutines, pacedDB{db, p})
 }
 
-// rest pauses compactions for compactionRest.
-func (p *pacer) rest() { p.until.Store(time.Now().Add(compactionRest).UnixNano()) }
+// pause pauses compactions for compactionPause.
+func (p *compactionPacer) pause() { p.until.Store(time.Now().Add(compactionPause).UnixNano()) }
 
-// look starts compactions that have been waiting.
-func (p *pacer) look() {
+// poll starts compactions that have been waiting.
+func (p *compactionPacer) poll() {
 	if may, grant := p.TrySchedule(); may {
 		grant.Done() // Done starts the next one.
 	}
 }
 
-type paced struct {
+type pacedDB struct {
 	pebble.DBForCompaction
-	by *pacer
+	by *compactionPacer
 }
 
 // GetAllowedWithoutPermission implements pebble.DBForCompaction.
-func (p paced) GetAllowedWithoutPermission() int {
+func (p pacedDB) GetAllowedWithoutPermission() int {
 	if time.Now().UnixNano() < p.by.until.Load() {
 		return 0
 	}
@@ -59,11 +59,11 @@ func (p paced) GetAllowedWithoutPermission() int {
 // compactionCategory is the category that Pebble gives to files written by compactions.
 const compactionCategory = "pebble-compaction"
 
-// A compacted file is written by a compaction. If the disk is full, that is an ErrFull
+// A compactionFile file is written by a compaction. If the disk is full, that is an ErrFull
 // and not a fault.
-type compacted struct{ vfs.File }
+type compactionFile struct{ vfs.File }
 
-func (c compacted) Write(b []byte) (int, error) {
+func (c compactionFile) Write(b []byte) (int, error) {
 	n, err := c.File.Write(b)
 	if errors.Is(err, syscall.ENOSPC) {
 		err = fmt.Errorf("%w: %w", ErrFull, err)

@@ -21,16 +21,16 @@ import (
 // that there ever was.
 
 const (
-	// pieceBytes is how much of the store is compacted at once. The disk needs room for as much again,
+	// chunkBytes is how much of the store is compacted at once. The disk needs room for as much again,
 	// and other compactions of these tables wait. 256 MiB: some seconds, and a quarter of the usual
 	// MinFreeBytes.
-	pieceBytes = 256 << 20
+	chunkBytes = 256 << 20
 	// purgePoll is how often a purge looks whether it can go on.
 	purgePoll = 20 * time.Millisecond
 )
 
-// An era counts the open views that were created between two moments.
-type era struct{ views atomic.Int64 }
+// An viewEpoch counts the open views that were created between two moments.
+type viewEpoch struct{ views atomic.Int64 }
 
 // Purge returns nil when no file of the store has anything that was deleted or overwritten before
 // the call. It rewrites all tables in whose range something was written since the last purge, which in a
@@ -46,7 +46,7 @@ func (d *DB) Purge(ctx context.Context) error {
 	case len(d.Damaged()) > 0: // Its flushes would pile up above the damage, until Pebble stops all writes.
 		return fmt.Errorf("storage: purge: %w", ErrDamaged)
 	}
-	for _, step := range []func(context.Context) error{d.outlive, d.flush, d.touchStale, d.outlive, d.compactAll, d.shed} {
+	for _, step := range []func(context.Context) error{d.waitForViews, d.flush, d.touchStale, d.waitForViews, d.compactAll, d.waitForObsoleteFiles} {
 		if err := step(ctx); err != nil {
 			return fmt.Errorf("storage: purge: %w", err)
 		}
@@ -54,10 +54,10 @@ func (d *DB) Purge(ctx context.Context) error {
 	return nil
 }
 
-// outlive waits until all views that are open now are closed.
-func (d *DB) outlive(ctx context.Context) error {
+// waitForViews waits until all views that are open now are closed.
+func (d *DB) waitForViews(ctx context.Context) error {
 	d.committing.Lock()
-	old := d.era.Swap(&era{})
+	old := d.epoch.Swap(&viewEpoch{})
 	err := d.advance()
 	d.committing.Unlock()
 	if err != nil {
@@ -119,21 +119,21 @@ func (d *DB) compactAll(ctx context.Context) error {
 		return err
 	}
 	levels, err := d.db.SSTables()
-	bounds := pieces(slices.Concat(levels...), pieceBytes)
+	bounds := chunkBounds(slices.Concat(levels...), chunkBytes)
 	for i := 1; i < len(bounds) && err == nil; i++ {
 		err = d.db.Compact(ctx, bounds[i-1], bounds[i], false)
 	}
 	return err
 }
 
-// pieces returns ascending keys that enclose all tables, with about so many bytes between two of them.
-func pieces(tables []pebble.SSTableInfo, most uint64) (bounds [][]byte) {
+// chunkBounds returns ascending keys that enclose all tables, with about so many bytes between two of them.
+func chunkBounds(tables []pebble.SSTableInfo, limit uint64) (bounds [][]byte) {
 	slices.SortFunc(tables, func(a, b pebble.SSTableInfo) int { return bytes.Compare(a.Largest.UserKey, b.Largest.UserKey) })
 	bounds = [][]byte{{}}
 	size := uint64(0)
 	for i, t := range tables {
 		end := append(bytes.Clone(t.Largest.UserKey), 0)
-		if size += t.Size; (size >= most || i == len(tables)-1) && !bytes.Equal(end, bounds[len(bounds)-1]) {
+		if size += t.Size; (size >= limit || i == len(tables)-1) && !bytes.Equal(end, bounds[len(bounds)-1]) {
 			bounds, size = append(bounds, end), 0
 		}
 	}
@@ -143,20 +143,20 @@ func pieces(tables []pebble.SSTableInfo, most uint64) (bounds [][]byte) {
 // lastKey is behind all rows, so that to touch it rewrites no table.
 var lastKey = bytes.Repeat([]byte{0xFF}, keyBytes)
 
-// shed waits until all logs and manifests that there are now, and all tables that are not needed, are
+// waitForObsoleteFiles waits until all logs and manifests that there are now, and all tables that are not needed, are
 // deleted. Pebble has no call for that: it deletes them after some flushes. The commit before each
 // flush also ends the view with its idle iterators.
-func (d *DB) shed(ctx context.Context) error {
+func (d *DB) waitForObsoleteFiles(ctx context.Context) error {
 	old, err := d.cfg.disk().List(d.cfg.Dir)
 	if err != nil {
 		return err
 	}
 	return d.await(ctx, func() (bool, error) {
-		if old, err = d.unneeded(old); err != nil || len(old) == 0 {
+		if old, err = d.obsoleteFiles(old); err != nil || len(old) == 0 {
 			return true, err
 		}
 		if !slices.ContainsFunc(old, func(name string) bool { return !isTable(name) }) {
-			return false, d.outlive(ctx) // A reader has them open, or they are still being written.
+			return false, d.waitForViews(ctx) // A reader has them open, or they are still being written.
 		}
 		if d.db.Metrics().Levels[0].Sublevels >= l0Compaction {
 			return false, nil // Compactions have to catch up, or more flushes would stop all writes.
@@ -168,8 +168,8 @@ func (d *DB) shed(ctx context.Context) error {
 	})
 }
 
-// unneeded returns those of some files that still exist and are logs, manifests, or tables that are not in use.
-func (d *DB) unneeded(names []string) ([]string, error) {
+// obsoleteFiles returns those of some files that still exist and are logs, manifests, or tables that are not in use.
+func (d *DB) obsoleteFiles(names []string) ([]string, error) {
 	there, listErr := d.cfg.disk().List(d.cfg.Dir)
 	levels, err := d.db.SSTables()
 	unneeded := map[string]bool{}

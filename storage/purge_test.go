@@ -76,7 +76,7 @@ func TestAfterAPurgeNoFileHasWhatWasDeleted(t *testing.T) {
 			}
 		},
 		"under a range": func(t *testing.T, d *DB) {
-			for i := range maxPoints + 1 {
+			for i := range maxPointDeletes + 1 {
 				mustCommit(t, d, row(fmt.Sprint("a", i), canary))
 			}
 			compactEverything(t, d)
@@ -117,7 +117,7 @@ func TestAPurgeWaitsForWhoeverStillReads(t *testing.T) {
 	mustCommit(t, d, row("a", canary))
 	v := d.View()
 	mustCommit(t, d, gone("a"))
-	soon, cancel := context.WithTimeout(t.Context(), 3*tick)
+	soon, cancel := context.WithTimeout(t.Context(), 3*maintenanceInterval)
 	defer cancel()
 	if err := d.Purge(soon); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("Purge = %v, although a view still shows the row", err)
@@ -178,10 +178,10 @@ func TestPiecesEncloseAllTables(t *testing.T) {
 		one.Size, one.Largest.UserKey = 10, []byte(last)
 		tables = append(tables, one)
 	}
-	if got, want := fmt.Sprintf("%q", pieces(slices.Clone(tables), 20)), `["" "b\x00" "d\x00" "e\x00"]`; got != want {
+	if got, want := fmt.Sprintf("%q", chunkBounds(slices.Clone(tables), 20)), `["" "b\x00" "d\x00" "e\x00"]`; got != want {
 		t.Errorf("pieces = %s, want %s", got, want)
 	}
-	if got, want := fmt.Sprintf("%q", pieces(tables, 50)), `["" "e\x00"]`; got != want {
+	if got, want := fmt.Sprintf("%q", chunkBounds(tables, 50)), `["" "e\x00"]`; got != want {
 		t.Errorf("pieces = %s, want %s", got, want)
 	}
 }
@@ -222,7 +222,7 @@ func TestADamagedStoreIsNotPurged(t *testing.T) {
 	first := d.Purge(t.Context())
 	flushes := d.db.Metrics().Flush.Count
 	mustCommit(t, d, numbered(0)...)
-	soon, cancel := context.WithTimeout(t.Context(), 5*tick)
+	soon, cancel := context.WithTimeout(t.Context(), 5*maintenanceInterval)
 	defer cancel()
 	if again := d.Purge(soon); first == nil || !errors.Is(again, ErrDamaged) || d.db.Metrics().Flush.Count != flushes {
 		t.Errorf("Purge = %v, then %v with %d flushes; want errors and none", first, again, d.db.Metrics().Flush.Count-flushes)

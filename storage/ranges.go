@@ -15,13 +15,13 @@ import (
 // row, which costs the committer 2 µs a row. Before this, the simulated town of
 // actors/sim, which keeps messages for a day, spent two thirds of its time on sorting.
 
-// maxPoints is how many rows a group deletes one by one at most, which takes some
+// maxPointDeletes is how many rows a group deletes one by one at most, which takes some
 // milliseconds. A range with more rows is deleted as a range. That is rare, because all
 // of its rows have to be written first.
-const maxPoints = 4096
+const maxPointDeletes = 4096
 
-// points returns the group with small ranges replaced by deletions of their rows.
-func (d *DB) points(group []entity.Write, most int) (all []entity.Write, err error) {
+// expandRanges returns the group with small ranges replaced by deletions of their rows.
+func (d *DB) expandRanges(group []entity.Write, limit int) (all []entity.Write, err error) {
 	var order []int32 // indices of the rows that the group writes, sorted by key
 	for i := range group {
 		r := &group[i]
@@ -32,15 +32,15 @@ func (d *DB) points(group []entity.Write, most int) (all []entity.Write, err err
 		if order == nil {
 			order = putsOf(group)
 		}
-		gone, err := d.rowsIn(r, most)
+		gone, err := d.rowsIn(r, limit)
 		if err != nil && !isDamage(err) {
 			return nil, err
 		}
-		if err != nil || len(gone) > most { // A range can be deleted without reading it.
+		if err != nil || len(gone) > limit { // A range can be deleted without reading it.
 			all = append(all, *r)
 			continue
 		}
-		most -= len(gone)
+		limit -= len(gone)
 		all = append(all, gone...)
 		first := sort.Search(len(order), func(n int) bool { return bytes.Compare(group[order[n]].Key, r.Key) >= 0 })
 		for _, at := range order[first:] {
@@ -69,10 +69,10 @@ func putsOf(group []entity.Write) []int32 {
 
 // rowsIn returns deletions for the stored rows of a range. If there are more than most,
 // it returns most+1 of them.
-func (d *DB) rowsIn(r *entity.Write, most int) (gone []entity.Write, err error) {
+func (d *DB) rowsIn(r *entity.Write, limit int) (gone []entity.Write, err error) {
 	err = d.Scan(r.Key, r.End, false, func(key, _ []byte) bool {
 		gone = append(gone, entity.Write{Key: bytes.Clone(key)})
-		return len(gone) <= most
+		return len(gone) <= limit
 	})
 	return gone, err
 }

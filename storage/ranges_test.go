@@ -16,18 +16,18 @@ import (
 // It commits random groups as they are, and with as many ranges as possible deleted row by
 // row. The results must be the same.
 func TestDeletingARangeRowByRowGivesTheSameResult(t *testing.T) {
-	for _, most := range []int{0, 1, 7, 30, maxPoints} {
-		rng := rand.New(rand.NewPCG(uint64(most), 1))
+	for _, limit := range []int{0, 1, 7, 30, maxPointDeletes} {
+		rng := rand.New(rand.NewPCG(uint64(limit), 1))
 		d := mustOpen(t, small(vfs.NewMem()))
 		want := model{}
 		for range rounds(100, 1000) {
 			group := randomGroup(rng, 40)
 			want.apply(group)
-			spelled, err := d.points(group, most)
+			spelled, err := d.expandRanges(group, limit)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if most == maxPoints && slices.ContainsFunc(spelled, isRange) {
+			if limit == maxPointDeletes && slices.ContainsFunc(spelled, isRange) {
 				t.Fatal("a range is left, although there are only 60 rows")
 			}
 			if rows, err := d.group.fill(spelled, true); err != nil || rows > 0 && d.apply(pebble.Sync) != nil || d.advance() != nil {
@@ -45,13 +45,13 @@ func TestALargeRangeIsDeletedAsOne(t *testing.T) {
 	for i := range 10 {
 		mustCommit(t, d, row(fmt.Sprintf("k%d", i), "v"))
 	}
-	const most = 9
+	const limit = 9
 	for _, c := range []struct {
 		from, to string
 		want     int
 		asOne    bool
 	}{{"k0", "k9", 9, false}, {"k0", "kz", 1, true}, {"l", "m", 0, false}} {
-		got, err := d.points([]entity.Write{goneRange(c.from, c.to)}, most)
+		got, err := d.expandRanges([]entity.Write{goneRange(c.from, c.to)}, limit)
 		if err != nil {
 			t.Fatal(err)
 		}

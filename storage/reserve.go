@@ -19,8 +19,8 @@ func (c *Config) reserveBytes() int64 { return memTables * c.MemTableBytes }
 // openingBytes is how much space must be free to open the store.
 func (c *Config) openingBytes() uint64 { return uint64(2 * c.MemTableBytes) }
 
-// keepRoom creates or deletes the reserve, depending on the free space.
-func (d *DB) keepRoom() {
+// updateReserve creates or deletes the reserve, depending on the free space.
+func (d *DB) updateReserve() {
 	disk, path := d.cfg.disk(), d.cfg.disk().PathJoin(d.cfg.Dir, reserveFile)
 	_, err := disk.Stat(path)
 	free, there := d.freeBytes.Load(), err == nil

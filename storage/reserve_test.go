@@ -101,7 +101,7 @@ func TestAStoreOpensOnAFullDiskForReadsAndDeletions(t *testing.T) {
 		mustCommit(t, d, numbered(i)...)
 	}
 	d.measureDisk()
-	d.keepRoom()
+	d.updateReserve()
 	mustClose(t, d)
 
 	disk.fill(10_000) // A little space is left, but not enough to open the store.
@@ -145,7 +145,7 @@ func TestAReleasedReserveIsNotTakenBackAtOnce(t *testing.T) {
 		for range 4 {
 			d.measureDisk()
 			low = append(low, d.Low())
-			d.keepRoom()
+			d.updateReserve()
 			_, err := disk.Stat("db/" + reserveFile)
 			kept = append(kept, err == nil)
 		}
@@ -155,7 +155,7 @@ func TestAReleasedReserveIsNotTakenBackAtOnce(t *testing.T) {
 	}
 	disk.fill(0) // Now the reserve is needed for deletions.
 	d.measureDisk()
-	d.keepRoom()
+	d.updateReserve()
 	mustCommit(t, d, goneRange("a", "b"))
 	if d.measureDisk(); d.freeBytes.Load() < d.cfg.openingBytes() {
 		t.Errorf("%d bytes are free, want what was kept back", d.freeBytes.Load())

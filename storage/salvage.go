@@ -39,7 +39,7 @@ func Salvage(from, to string, older bool, lost func(Gap), bad func(file string, 
 			err = errors.Join(err, closed)
 		}
 	}()
-	err = draft(source.cfg.disk(), to, func(draft string) (err error) {
+	err = createDirAtomically(source.cfg.disk(), to, func(draft string) (err error) {
 		made, err := Open(Config{Dir: draft, Logger: cfg.Logger, secret: source.Secret()})
 		if err != nil {
 			return err
@@ -47,18 +47,18 @@ func Salvage(from, to string, older bool, lost func(Gap), bad func(file string, 
 		defer func() { err = errors.Join(err, made.Close()) }()
 		var gaps []Gap
 		view := source.View()
-		err = made.take(SkipDamaged(view, func(l Gap) { gaps = append(gaps, l); lost(l) }), Gap{}, &done, progress)
+		err = made.copyRows(SkipDamaged(view, func(l Gap) { gaps = append(gaps, l); lost(l) }), Gap{}, &done, progress)
 		if err = errors.Join(err, view.Close(), source.Close()); err != nil || !older {
 			return err
 		}
 		cfg.Salvage, cfg.without = func(string, error) {}, source.Damaged() // The logs are reported already.
-		return made.fill(cfg, gaps, &done, progress)
+		return made.fillGaps(cfg, gaps, &done, progress)
 	})
 	return done, err
 }
 
-// fill stores the rows that another store has in some gaps.
-func (d *DB) fill(from Config, gaps []Gap, done *SalvageProgress, progress func(SalvageProgress)) error {
+// fillGaps stores the rows that another store has in some gaps.
+func (d *DB) fillGaps(from Config, gaps []Gap, done *SalvageProgress, progress func(SalvageProgress)) error {
 	source, err := Open(from)
 	if err != nil {
 		return err
@@ -70,7 +70,7 @@ func (d *DB) fill(from Config, gaps []Gap, done *SalvageProgress, progress func(
 			gap.After = append(bytes.Clone(gap.After), 0)
 		}
 		if err == nil {
-			err = d.take(rows, gap, done, progress)
+			err = d.copyRows(rows, gap, done, progress)
 		}
 	}
 	return errors.Join(err, view.Close(), source.Close())
@@ -83,8 +83,8 @@ func emptyTable() (vfs.File, error) {
 	return vfs.NewMemFile(table.Data()), err
 }
 
-// take stores the rows that a reader has between two keys, and counts them.
-func (d *DB) take(rows entity.Reader, between Gap, done *SalvageProgress, progress func(SalvageProgress)) (err error) {
+// copyRows stores the rows that a reader has between two keys, and counts them.
+func (d *DB) copyRows(rows entity.Reader, between Gap, done *SalvageProgress, progress func(SalvageProgress)) (err error) {
 	var group []entity.Write
 	size := 0
 	commit := func() {

@@ -214,7 +214,7 @@ func TestAnInterruptedCopyDoesNotBecomeAnEmptyStore(t *testing.T) {
 	mustClose(t, d)
 	tries := 0
 	cut := errors.New("the power goes")
-	err := draft(vfs.Default, to, func(made string) error {
+	err := createDirAtomically(vfs.Default, to, func(made string) error {
 		_, err := copyFiles(from, made, func(CopyProgress) {
 			tries++
 			if _, err := Open(onDisk(to)); !errors.Is(err, ErrIncompleteRestore) {
@@ -270,7 +270,7 @@ func TestADataFolderAppearsTogetherWithItsStore(t *testing.T) {
 		}
 	}
 	cfg := small(errorfs.Wrap(mem, everySync{cut}))
-	err := draft(cfg.FS, "data/store", func(made string) error {
+	err := createDirAtomically(cfg.FS, "data/store", func(made string) error {
 		cfg.Dir = made
 		d := mustOpen(t, cfg)
 		mustCommit(t, d, row("a", "1"))

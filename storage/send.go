@@ -89,5 +89,5 @@ func (d *DB) Reincarnate() error {
 	d.files.mu.Lock()
 	d.files.id.incarnation = 0
 	d.files.mu.Unlock()
-	return d.settle()
+	return d.finishIdentity()
 }

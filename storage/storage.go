@@ -34,17 +34,17 @@ import (
 //
 // Any number of goroutines may read. Commits take turns.
 type DB struct {
-	cfg   Config
-	log   *slog.Logger
-	db    *pebble.DB
-	lock  *pebble.Lock
-	files *files // with the identity; its incarnation does not change after Open
-	sheet *metrics
+	cfg     Config
+	log     *slog.Logger
+	db      *pebble.DB
+	lock    *pebble.Lock
+	files   *trackingFS // with the identity; its incarnation does not change after Open
+	metrics *metrics
 
 	committing sync.Mutex // held during a commit; guards group and changes of unsynced; taken before viewMu
-	group      writer
-	unsynced   atomic.Bool         // the log ends with groups that Apply has not synced
-	era        atomic.Pointer[era] // of the views that are created now
+	group      batchWriter
+	unsynced   atomic.Bool               // the log ends with groups that Apply has not synced
+	epoch      atomic.Pointer[viewEpoch] // of the views that are created now
 
 	scrape sync.Mutex // held while Pebble's metrics are read and by Close; taken before viewMu
 
@@ -53,14 +53,14 @@ type DB struct {
 	readers int        // views that were returned by View and not closed yet
 
 	commitBegan atomic.Int64       // start of the current commit, in ns since born; 0 if there is none
-	born        time.Time          // for a monotonic clock
-	front       atomic.Pointer[DB] // see CountFsyncsOf
+	opened      time.Time          // for a monotonic clock
+	raftLog     atomic.Pointer[DB] // see CountFsyncsOf
 	low         atomic.Bool        // less disk space is free than MinFreeBytes
 	freeBytes   atomic.Uint64
 	noReserve   bool // the file system cannot reserve space; used by upkeep only
 
 	damaged damagedTables
-	pacer   *pacer
+	pacer   *compactionPacer
 
 	serving atomic.Bool           // Open has succeeded; from now on a fault calls Config.Fatal
 	fault   atomic.Pointer[error] // the first fault; nothing is committed after it
@@ -87,7 +87,7 @@ var (
 func Open(cfg Config) (*DB, error) {
 	cfg.setDefaults()
 	d := &DB{
-		cfg: cfg, log: cfg.Logger, sheet: newMetrics(), pacer: newPacer(), born: time.Now(),
+		cfg: cfg, log: cfg.Logger, metrics: newMetrics(), pacer: newPacer(), opened: time.Now(),
 		faulted: make(chan struct{}), stop: make(chan struct{}),
 	}
 	dir, err := openDir(&d.cfg)
@@ -95,14 +95,14 @@ func Open(cfg Config) (*DB, error) {
 		return nil, fmt.Errorf("open the store in %s: %w", cfg.Dir, err)
 	}
 	d.lock = dir.lock
-	d.files = &files{
-		FS: d.cfg.disk(), dir: d.cfg.Dir, fail: d.noLog, reportDamage: d.reportDamage, salvage: cfg.Salvage != nil,
+	d.files = &trackingFS{
+		FS: d.cfg.disk(), dir: d.cfg.Dir, fail: d.failLogCreation, reportDamage: d.reportDamage, salvage: cfg.Salvage != nil,
 		without: cfg.without, id: dir.found, exists: !dir.fresh,
 	}
-	d.files.read.Store(&d.cfg.Dir)
+	d.files.lastOpened.Store(&d.cfg.Dir)
 	if d.db, err = d.openPebble(dir.fresh); err == nil {
 		if !cfg.ReadOnly {
-			err = d.settle()
+			err = d.finishIdentity()
 		}
 		if err == nil {
 			err = d.serve()
@@ -117,7 +117,7 @@ func Open(cfg Config) (*DB, error) {
 // serve creates the first view and starts the two workers. Close ends them.
 func (d *DB) serve() error {
 	d.group.batch, d.group.mark = d.db.NewBatch(), d.files.id.mark()
-	d.era.Store(&era{})
+	d.epoch.Store(&viewEpoch{})
 	d.view = newView(d)
 	d.serving.Store(true)
 	if fault := d.fault.Load(); fault != nil {
@@ -125,7 +125,7 @@ func (d *DB) serve() error {
 	}
 	d.measureDisk()
 	d.workers.Go(d.monitor)
-	d.workers.Go(d.upkeep)
+	d.workers.Go(d.maintain)
 	return nil
 }
 
@@ -160,47 +160,47 @@ func (d *DB) openPebble(fresh bool) (*pebble.DB, error) {
 		db, err := pebble.Open(d.cfg.Dir, opts)
 		done <- result{db, err}
 	}()
-	most := d.cfg.OpenTimeout + replayTime(d.cfg.disk(), d.cfg.Dir)
-	deadline := time.NewTimer(most)
+	limit := d.cfg.OpenTimeout + replayTime(d.cfg.disk(), d.cfg.Dir)
+	deadline := time.NewTimer(limit)
 	defer deadline.Stop()
 	select {
 	case r := <-done:
-		return r.db, d.explain(r.err)
+		return r.db, d.translateOpenError(r.err)
 	case <-d.faulted:
 		return nil, *d.fault.Load()
 	case <-deadline.C:
-		return nil, fmt.Errorf("%w: it could not be opened within %v", ErrStuck, most)
+		return nil, fmt.Errorf("%w: it could not be opened within %v", ErrStuck, limit)
 	}
 }
 
 // replayTime returns how long a very slow machine may need for the logs of a store,
 // which Open writes into tables: one second per MiB. A tenth of a core needs a third of
 // that.
-func replayTime(disk vfs.FS, dir string) (most time.Duration) {
+func replayTime(disk vfs.FS, dir string) (limit time.Duration) {
 	names, err := disk.List(dir)
 	if err != nil {
 		return 0 // Pebble will report the error.
 	}
 	for _, name := range names {
 		if info, err := disk.Stat(disk.PathJoin(dir, name)); err == nil && isLog(name) {
-			most += time.Duration(info.Size()>>10) * time.Second >> 10
+			limit += time.Duration(info.Size()>>10) * time.Second >> 10
 		}
 	}
-	return most
+	return limit
 }
 
 // damageTexts recognizes errors about damage for which Pebble has no type: a table has
 // another size, or the options name a comparer or merger that no store of this program has.
 var damageTexts = regexp.MustCompile("size mismatch|(comparer|merger) name from file")
 
-// explain converts errors of pebble.Open to those of this package. It adds the name of
+// translateOpenError converts errors of pebble.Open to those of this package. It adds the name of
 // the last opened file, because Pebble does not always name the damaged one.
-func (d *DB) explain(err error) error {
+func (d *DB) translateOpenError(err error) error {
 	switch {
 	case errors.Is(err, pebble.ErrDBDoesNotExist), errors.Is(err, pebble.ErrDBNotPristine):
 		return fmt.Errorf("%w: it has an identity, but its data or a marker is missing: %w", ErrDamaged, err)
 	case pebble.IsCorruptionError(err), errors.Is(err, fs.ErrNotExist), err != nil && damageTexts.MatchString(err.Error()):
-		return fmt.Errorf("%w: %s: %w", ErrDamaged, *d.files.read.Load(), err)
+		return fmt.Errorf("%w: %s: %w", ErrDamaged, *d.files.lastOpened.Load(), err)
 	default:
 		return err
 	}
@@ -257,7 +257,7 @@ func (d *DB) write(group []entity.Write, how *pebble.WriteOptions) error {
 	}
 	if slices.ContainsFunc(group, isRange) {
 		var err error
-		if group, err = d.points(group, maxPoints); err != nil {
+		if group, err = d.expandRanges(group, maxPointDeletes); err != nil {
 			return fmt.Errorf("storage: commit a group: %w", err)
 		}
 	}
@@ -268,7 +268,7 @@ func (d *DB) write(group []entity.Write, how *pebble.WriteOptions) error {
 	if rows == 0 {
 		return nil // There is nothing to make durable.
 	}
-	began := time.Since(d.born)
+	began := time.Since(d.opened)
 	d.commitBegan.Store(max(1, int64(began)))
 	if err := d.apply(how); err != nil {
 		return err
@@ -278,7 +278,7 @@ func (d *DB) write(group []entity.Write, how *pebble.WriteOptions) error {
 		return d.fail(err)
 	}
 	d.commitBegan.Store(0)
-	d.sheet.committed(rows, time.Since(d.born)-began)
+	d.metrics.committed(rows, time.Since(d.opened)-began)
 	return nil
 }
 
@@ -315,7 +315,7 @@ func (d *DB) Checkpoint(dir string) (err error) {
 	if err := d.db.Checkpoint(dir); err != nil {
 		return fmt.Errorf("write a checkpoint to %s: %w", dir, err)
 	}
-	there, err := survey(d.cfg.disk(), dir)
+	there, err := measureAll(d.cfg.disk(), dir)
 	if err != nil {
 		return fmt.Errorf("read the checkpoint in %s: %w", dir, err)
 	}
@@ -351,7 +351,7 @@ func (d *DB) Close() error {
 		return err
 	}
 	if err == nil && !d.cfg.ReadOnly {
-		err = d.files.keep() // Now everything is durable.
+		err = d.files.persist() // Now everything is durable.
 	}
 	return errors.Join(err, d.lock.Close())
 }

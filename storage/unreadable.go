@@ -18,26 +18,26 @@ import (
 // A table may have a block that cannot be read or whose content has changed. That is not a
 // fault: reading this part returns an error, and everything else keeps working.
 
-// An unreadError says that the disk could not read a file.
-type unreadError struct {
+// An readError says that the disk could not read a file.
+type readError struct {
 	path string
 	err  error
 }
 
-func (e unreadError) Error() string { return e.path + " cannot be read: " + e.err.Error() }
-func (e unreadError) Unwrap() error { return e.err }
+func (e readError) Error() string { return e.path + " cannot be read: " + e.err.Error() }
+func (e readError) Unwrap() error { return e.err }
 
 // errDamagedRows is the error that a client gets when it requests damaged rows.
 var errDamagedRows = entity.Errorf(entity.Damaged, "this data is damaged on the server's disk; the operator has been informed")
 
 // isDamage reports whether an error was caused by a damaged table.
 func isDamage(err error) bool {
-	return pebble.IsCorruptionError(err) || errors.As(err, new(unreadError))
+	return pebble.IsCorruptionError(err) || errors.As(err, new(readError))
 }
 
 // damagedFile returns the name of the damaged file that caused an error.
 func damagedFile(err error) string {
-	var bad unreadError
+	var bad readError
 	if info := pebble.ExtractDataCorruptionInfo(err); info != nil {
 		return filepath.Base(info.Path)
 	}
@@ -47,8 +47,8 @@ func damagedFile(err error) string {
 	return "a table"
 }
 
-// unread wraps the error of a reader.
-func unread(doing string, err error) error {
+// wrapReadError wraps the error of a reader.
+func wrapReadError(doing string, err error) error {
 	if isDamage(err) {
 		return fmt.Errorf("storage: %s: %w: %w: %w", doing, ErrDamaged, errDamagedRows, err)
 	}
@@ -70,7 +70,7 @@ func (d *DB) Damaged() []string {
 
 // reportDamage records that a table is damaged. It logs only the first error of each table.
 func (d *DB) reportDamage(path string, err error) {
-	d.sheet.corruptions.Inc()
+	d.metrics.corruptions.Inc()
 	name := filepath.Base(path)
 	d.damaged.mu.Lock()
 	known := d.damaged.files[name]
@@ -91,19 +91,19 @@ func (d *DB) reportDamage(path string, err error) {
 	}
 }
 
-// A table is a table file that is open for reading.
-type table struct {
+// A tableFile is a table file that is open for reading.
+type tableFile struct {
 	vfs.File
 	path         string
 	reportDamage func(path string, err error)
 }
 
 // ReadAt reports a table that the disk could not read.
-func (t table) ReadAt(b []byte, at int64) (int, error) {
+func (t tableFile) ReadAt(b []byte, at int64) (int, error) {
 	n, err := t.File.ReadAt(b, at)
 	if err != nil && !errors.Is(err, io.EOF) {
 		t.reportDamage(t.path, err)
-		err = unreadError{t.path, err}
+		err = readError{t.path, err}
 	}
 	return n, err
 }

@@ -8,22 +8,22 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// tick is how often the workers run. A disk that writes 500 MB/s fills the default
+// maintenanceInterval is how often the workers run. A disk that writes 500 MB/s fills the default
 // MinFreeBytes within one tick.
-const tick = time.Second
+const maintenanceInterval = time.Second
 
 // monitor ends the process if a commit takes too long, because a full disk can block a
 // commit forever without an error. It uses neither the disk nor Pebble, so that it
 // cannot block itself.
 func (d *DB) monitor() {
-	clock := time.NewTicker(tick)
+	clock := time.NewTicker(maintenanceInterval)
 	defer clock.Stop()
 	for {
 		select {
 		case <-d.stop:
 			return
 		case <-clock.C:
-			d.checkCommit(time.Since(d.born))
+			d.checkCommit(time.Since(d.opened))
 		}
 	}
 }
@@ -37,7 +37,7 @@ func (d *DB) checkCommit(now time.Duration) {
 	_ = d.fail(fmt.Errorf("%w: a commit has not ended for %v", ErrStuck, now-began)) // fail has called Config.Fatal
 }
 
-// upkeep measures the free disk space, starts waiting compactions, and renews the
+// maintain measures the free disk space, starts waiting compactions, and renews the
 // anchor.
 //
 // The anchor is a snapshot that is never read and is nearly always the oldest one.
@@ -47,14 +47,14 @@ func (d *DB) checkCommit(now time.Duration) {
 // part of its time (1.4 → 0.6 µs and 9 → 1 allocations a commit) and the wait for a
 // flush's fsync. The anchor only keeps the rows that were overwritten within the last
 // second.
-func (d *DB) upkeep() {
+func (d *DB) maintain() {
 	anchor := newView(d)
 	defer func() {
 		if err := anchor.drop(); err != nil {
 			d.log.Error("a snapshot could not be closed", "err", err)
 		}
 	}()
-	clock := time.NewTicker(tick)
+	clock := time.NewTicker(maintenanceInterval)
 	defer clock.Stop()
 	for {
 		select {
@@ -62,8 +62,8 @@ func (d *DB) upkeep() {
 			return
 		case <-clock.C:
 			d.measureDisk()
-			d.keepRoom()
-			d.pacer.look()
+			d.updateReserve()
+			d.pacer.poll()
 			last := anchor
 			anchor = newView(d)
 			if err := last.drop(); err != nil {

@@ -19,10 +19,10 @@ import (
 // help: the next commit would have to create one anyway before it changes what is
 // visible, and under load commits follow each other without a pause.
 type View struct {
-	d    *DB
-	snap *pebble.Snapshot
-	era  *era
-	refs int // readers, plus the DB while this is the current view; guarded by d.viewMu
+	d     *DB
+	snap  *pebble.Snapshot
+	epoch *viewEpoch
+	refs  int // readers, plus the DB while this is the current view; guarded by d.viewMu
 
 	mu   sync.Mutex
 	idle []*pebble.Iterator // open iterators that are not in use, at most maxIdle
@@ -38,9 +38,9 @@ const maxIdle = 4
 // newView returns a view of everything that is visible in Pebble. It may be read
 // only if it was created between commits, when everything visible is also durable.
 func newView(d *DB) *View {
-	era := d.era.Load()
-	era.views.Add(1)
-	return &View{d: d, snap: d.db.NewSnapshot(), era: era, refs: 1}
+	epoch := d.epoch.Load()
+	epoch.views.Add(1)
+	return &View{d: d, snap: d.db.NewSnapshot(), epoch: epoch, refs: 1}
 }
 
 // View returns the durable view. The caller must Close it soon, because compactions
@@ -90,7 +90,7 @@ func (v *View) drop() error {
 	if left > 0 {
 		return nil
 	}
-	defer v.era.views.Add(-1)
+	defer v.epoch.views.Add(-1)
 	var err error
 	for _, it := range v.idle {
 		err = errors.Join(err, it.Close())
@@ -105,11 +105,11 @@ func (v *View) Get(key []byte) (val []byte, ok bool, err error) {
 		return nil, false, nil
 	}
 	if err != nil {
-		return nil, false, unread("read a row", err)
+		return nil, false, wrapReadError("read a row", err)
 	}
 	val = append(make([]byte, 0, len(b)), b...)
 	if err := closer.Close(); err != nil {
-		return nil, false, unread("read a row", err)
+		return nil, false, wrapReadError("read a row", err)
 	}
 	return val, true, nil
 }
@@ -124,7 +124,7 @@ func (v *View) Scan(lower, upper []byte, reverse bool, yield func(key, val []byt
 	}
 	it, err := v.iterator()
 	if err != nil {
-		return unread("scan rows", err)
+		return wrapReadError("scan rows", err)
 	}
 	whole := false
 	defer func() {
@@ -134,7 +134,7 @@ func (v *View) Scan(lower, upper []byte, reverse bool, yield func(key, val []byt
 	}()
 	it.SetBounds(lower, upper)
 	if err := walk(it, reverse, yield); err != nil {
-		return unread("scan rows", err)
+		return wrapReadError("scan rows", err)
 	}
 	whole = true
 	return v.keep(it)

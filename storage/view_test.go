@@ -13,15 +13,15 @@ import (
 	"kith/actors/entity"
 )
 
-// held is a store whose log syncs block once arm is set.
-type held struct {
+// blockedStore is a store whose log syncs block once arm is set.
+type blockedStore struct {
 	arm     bool
 	syncing chan struct{} // receives a value when a sync starts to block
 	release chan struct{} // lets a blocked sync continue
 }
 
-func holdSyncs(fs vfs.FS) (*held, vfs.FS) {
-	h := &held{syncing: make(chan struct{}), release: make(chan struct{})}
+func holdSyncs(fs vfs.FS) (*blockedStore, vfs.FS) {
+	h := &blockedStore{syncing: make(chan struct{}), release: make(chan struct{})}
 	return h, SyncHook(fs, func() {
 		if h.arm {
 			h.syncing <- struct{}{}

@@ -11,38 +11,38 @@ import (
 // time, and then the kernel needs four times as much CPU time for the same data.
 const tableWriteBytes = 128 << 10
 
-// A newTable is a table file that is being written. It turns many small writes into a few
+// A bufferedTable is a table file that is being written. It turns many small writes into a few
 // large ones.
-type newTable struct {
+type bufferedTable struct {
 	vfs.File
 	buffer *bufio.Writer
 }
 
-func createTable(f vfs.File) newTable {
-	return newTable{f, bufio.NewWriterSize(f, tableWriteBytes)}
+func createTable(f vfs.File) bufferedTable {
+	return bufferedTable{f, bufio.NewWriterSize(f, tableWriteBytes)}
 }
 
-func (t newTable) Write(b []byte) (int, error) { return t.buffer.Write(b) }
+func (t bufferedTable) Write(b []byte) (int, error) { return t.buffer.Write(b) }
 
-func (t newTable) Sync() error {
+func (t bufferedTable) Sync() error {
 	if err := t.buffer.Flush(); err != nil {
 		return err
 	}
 	return t.File.Sync()
 }
 
-func (t newTable) SyncData() error {
+func (t bufferedTable) SyncData() error {
 	if err := t.buffer.Flush(); err != nil {
 		return err
 	}
 	return t.File.SyncData()
 }
 
-func (t newTable) SyncTo(length int64) (all bool, err error) {
+func (t bufferedTable) SyncTo(length int64) (all bool, err error) {
 	if err := t.buffer.Flush(); err != nil {
 		return false, err
 	}
 	return t.File.SyncTo(length)
 }
 
-func (t newTable) Close() error { return errors.Join(t.buffer.Flush(), t.File.Close()) }
+func (t bufferedTable) Close() error { return errors.Join(t.buffer.Flush(), t.File.Close()) }

@@ -13,13 +13,13 @@ import (
 
 var errNotLeading = entity.Errorf(entity.Overloaded, "the cluster has no leader just now; kith cluster status says why")
 
-// askFor bounds a question to another node.
-const askFor = 30 * time.Second
+// rpcTimeout bounds a question to another node.
+const rpcTimeout = 30 * time.Second
 
 // AtLeader returns a function that runs do on the node that leads, wherever it is called. Its question and its answer
 // travel as JSON. Each name is for one call of AtLeader.
-func AtLeader[Question, Answer any](n *Node, name string, do func(*host.Host, Question) (Answer, error)) func(Question) (Answer, error) {
-	return atLeader(n, name, func(q Question) (a Answer, err error) {
+func AtLeader[Req, Resp any](n *Node, name string, do func(*host.Host, Req) (Resp, error)) func(Req) (Resp, error) {
+	return atLeader(n, name, func(q Req) (a Resp, err error) {
 		if h := n.Leading(); h != nil {
 			return do(h, q)
 		}
@@ -28,8 +28,8 @@ func AtLeader[Question, Answer any](n *Node, name string, do func(*host.Host, Qu
 }
 
 // inTerm is AtLeader for what the cluster does itself.
-func inTerm[Question, Answer any](n *Node, name string, do func(*term, Question) (Answer, error)) func(Question) (Answer, error) {
-	return atLeader(n, name, func(q Question) (a Answer, err error) {
+func inTerm[Req, Resp any](n *Node, name string, do func(*term, Req) (Resp, error)) func(Req) (Resp, error) {
+	return atLeader(n, name, func(q Req) (a Resp, err error) {
 		g := n.group.Load()
 		if g == nil {
 			return a, entity.Errorf(entity.Conflict, "this is a single server; kith cluster invite makes it the first node of a cluster")
@@ -42,47 +42,47 @@ func inTerm[Question, Answer any](n *Node, name string, do func(*term, Question)
 }
 
 // atLeader tries do here and at the leader, for as long as it returns errNotLeading and an election may take.
-func atLeader[Question, Answer any](n *Node, name string, do func(Question) (Answer, error)) func(Question) (Answer, error) {
-	n.routes.Handle("POST /leader/"+name, answering(func(_ *http.Request, q Question) (Answer, error) { return do(q) }))
-	return func(q Question) (Answer, error) {
-		for end := time.Now().Add(awayAfter); ; {
+func atLeader[Req, Resp any](n *Node, name string, do func(Req) (Resp, error)) func(Req) (Resp, error) {
+	n.routes.Handle("POST /leader/"+name, jsonHandler(func(_ *http.Request, q Req) (Resp, error) { return do(q) }))
+	return func(q Req) (Resp, error) {
+		for end := time.Now().Add(downTimeout); ; {
 			a, err := do(q)
 			g := n.group.Load()
 			if err != errNotLeading || g == nil {
 				return a, err
 			}
 			if leader := g.peer(g.member.Status().Leader); leader != nil && leader.alive() {
-				if err = g.ask(leader, "/leader/"+name, q, &a); statusOf(err) != http.StatusMisdirectedRequest {
+				if err = g.call(leader, "/leader/"+name, q, &a); statusOf(err) != http.StatusMisdirectedRequest {
 					return a, err
 				}
 			}
-			if time.Now().After(end) || !sleep(g.ctx, 5*pollEvery) {
+			if time.Now().After(end) || !sleep(g.ctx, 5*pollInterval) {
 				return a, errNotLeading
 			}
 		}
 	}
 }
 
-func (g *group) ask(p *peer, path string, question, answer any) error {
-	ctx, cancel := context.WithTimeout(p.ctx, askFor)
+func (g *group) call(p *peer, path string, question, answer any) error {
+	ctx, cancel := context.WithTimeout(p.ctx, rpcTimeout)
 	defer cancel()
-	return g.link.ask(ctx, p.address(), path, question, answer)
+	return g.transport.call(ctx, p.address(), path, question, answer)
 }
 
 // Broadcast returns a function that has all other nodes run do. It returns nil when most voters have done it, this one
 // included, which has to do it first. The others are not waited for.
-func Broadcast[Question any](n *Node, name string, do func(Question) error) func(Question) error {
-	n.routes.Handle("POST /all/"+name, answering(func(_ *http.Request, q Question) (struct{}, error) { return struct{}{}, do(q) }))
-	return func(q Question) error {
+func Broadcast[Req any](n *Node, name string, do func(Req) error) func(Req) error {
+	n.routes.Handle("POST /all/"+name, jsonHandler(func(_ *http.Request, q Req) (struct{}, error) { return struct{}{}, do(q) }))
+	return func(q Req) error {
 		if g := n.group.Load(); g != nil {
-			return g.byMost(func(p *peer) error { return g.ask(p, "/all/"+name, q, &struct{}{}) })
+			return g.onQuorum(func(p *peer) error { return g.call(p, "/all/"+name, q, &struct{}{}) })
 		}
 		return nil
 	}
 }
 
-// byMost does something for all peers that are running, and returns nil as soon as that has worked for most voters.
-func (g *group) byMost(do func(*peer) error) error {
+// onQuorum does something for all peers that are running, and returns nil as soon as that has worked for most voters.
+func (g *group) onQuorum(do func(*peer) error) error {
 	type result struct {
 		id  uint64
 		err error
@@ -90,7 +90,7 @@ func (g *group) byMost(do func(*peer) error) error {
 	peers := *g.peers.Load()
 	results, asked := make(chan result, len(peers)), 0
 	for _, p := range peers {
-		if p.silence() < awayAfter && g.enter() {
+		if p.silence() < downTimeout && g.enter() {
 			asked++
 			go func() { // It ends with the peer at the latest.
 				defer g.running.Done()
@@ -98,8 +98,8 @@ func (g *group) byMost(do func(*peer) error) error {
 			}()
 		}
 	}
-	errs, done := []error{errors.New("most nodes of the cluster do not have it")}, map[uint64]bool{g.card.ID: true}
-	for ; g.machine.roster.Load().spare(func(id uint64) bool { return done[id] }) < 0; asked-- {
+	errs, done := []error{errors.New("most nodes of the cluster do not have it")}, map[uint64]bool{g.identity.ID: true}
+	for ; g.machine.membership.Load().spare(func(id uint64) bool { return done[id] }) < 0; asked-- {
 		if asked == 0 {
 			return errors.Join(errs...)
 		}
@@ -109,60 +109,60 @@ func (g *group) byMost(do func(*peer) error) error {
 	return nil
 }
 
-// leaderAsks are the questions of this package for the leader.
-type leaderAsks struct {
+// leaderRPCs are the questions of this package for the leader.
+type leaderRPCs struct {
 	tenants func(map[string]uint64) (struct{}, error)
-	invite  func(invited) (struct{}, error)
-	admit   func(application) (struct{}, error)
+	invite  func(invitationRecord) (struct{}, error)
+	admit   func(joinRequest) (struct{}, error)
 	remove  func(string) (struct{}, error)
 	lead    func(string) (struct{}, error)
 	compare func(struct{}) (uint64, error)
 
-	inspect func(entity.AuditRecord) (struct{}, error)
-	replay  func(struct{}) (int, error)
-	clock   func(struct{}) (time.Duration, error)
-	owed    func(owedQuestion) ([]entity.JournalEntry, error)
+	audit         func(entity.AuditRecord) (struct{}, error)
+	replay        func(struct{}) (int, error)
+	clock         func(struct{}) (time.Duration, error)
+	pendingEvents func(pendingEventsRequest) ([]entity.JournalEntry, error)
 }
 
-type owedQuestion struct {
-	Follower string
+type pendingEventsRequest struct {
+	Consumer string
 	Tenant   entity.Tenant
 	Hurry    bool
 }
 
-func (a *leaderAsks) register(n *Node) {
+func (a *leaderRPCs) register(n *Node) {
 	a.tenants = atLeader(n, "tenants", func(lives map[string]uint64) (struct{}, error) { return struct{}{}, n.group.Load().addTenants(lives) })
 	a.invite, a.admit = inTerm(n, "invite", (*term).invite), inTerm(n, "admit", (*term).admit)
-	a.remove, a.lead = inTerm(n, "remove", (*term).remove), inTerm(n, "lead", (*term).giveLead)
+	a.remove, a.lead = inTerm(n, "remove", (*term).remove), inTerm(n, "lead", (*term).transferLeadershipTo)
 	a.compare = inTerm(n, "compare", (*term).compareAll)
-	a.inspect = AtLeader(n, "inspect", func(h *host.Host, i entity.AuditRecord) (struct{}, error) { return struct{}{}, h.RecordAudit(i) })
+	a.audit = AtLeader(n, "inspect", func(h *host.Host, i entity.AuditRecord) (struct{}, error) { return struct{}{}, h.RecordAudit(i) })
 	a.replay = AtLeader(n, "replay", func(h *host.Host, _ struct{}) (int, error) { return h.ReplayDeadLetters() })
 	a.clock = AtLeader(n, "clock", func(h *host.Host, _ struct{}) (time.Duration, error) { return h.AcceptClock(), nil })
-	a.owed = AtLeader(n, "owed", func(h *host.Host, q owedQuestion) ([]entity.JournalEntry, error) {
-		return h.PendingEvents(q.Follower, q.Tenant, q.Hurry), nil
+	a.pendingEvents = AtLeader(n, "owed", func(h *host.Host, q pendingEventsRequest) ([]entity.JournalEntry, error) {
+		return h.PendingEvents(q.Consumer, q.Tenant, q.Hurry), nil
 	})
 }
 
 // RecordAudit is host.Core.Inspect.
 func (n *Node) RecordAudit(i entity.AuditRecord) error {
-	if _, err := n.asks.inspect(i); err != nil {
+	if _, err := n.rpcs.audit(i); err != nil {
 		return err
 	}
 	return n.CatchUp()
 }
 
 // ReplayDeadLetters is host.Core.ReplayDeadLetters.
-func (n *Node) ReplayDeadLetters() (int, error) { return n.asks.replay(struct{}{}) }
+func (n *Node) ReplayDeadLetters() (int, error) { return n.rpcs.replay(struct{}{}) }
 
 // AcceptClock sets the time of all nodes to the clock of the leader's machine.
 func (n *Node) AcceptClock() error {
-	_, err := n.asks.clock(struct{}{})
+	_, err := n.rpcs.clock(struct{}{})
 	return err
 }
 
 // PendingEvents is host.Core.Owed.
-func (n *Node) PendingEvents(follower string, tenant entity.Tenant, hurry bool) ([]entity.JournalEntry, error) {
-	return n.asks.owed(owedQuestion{follower, tenant, hurry})
+func (n *Node) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) ([]entity.JournalEntry, error) {
+	return n.rpcs.pendingEvents(pendingEventsRequest{consumer, tenant, hurry})
 }
 
 // numberTenants returns when this node's store has a number for each of its tenants.
@@ -174,17 +174,17 @@ func (g *group) numberTenants(lives map[string]uint64) error {
 		if g.failed.Load() {
 			return errors.New("the node has ended before its new tenants had numbers")
 		}
-		if _, err := g.asks.tenants(lives); err != nil && !waited {
+		if _, err := g.rpcs.tenants(lives); err != nil && !waited {
 			g.Log.Warn("this node has a new tenant, and starts when the cluster has a leader that gives it a number", "error", err)
 		}
-		time.Sleep(pulseEvery)
+		time.Sleep(heartbeatInterval)
 	}
 }
 
 // addTenants numbers tenants. It needs no host, so a node that waits for that can do it itself.
 func (g *group) addTenants(lives map[string]uint64) error {
-	g.changing.Lock()
-	defer g.changing.Unlock()
+	g.changeMu.Lock()
+	defer g.changeMu.Unlock()
 	s := g.member.Status()
 	if !s.Leading {
 		return errNotLeading

@@ -18,33 +18,33 @@ import (
 // All stores are equal after the same entry. To notice a disk or a bug that has changed one, an entry asks each node to
 // add up the rows of some shards, and the pulses carry the sums.
 
-// A sum is the hash of some shards after an entry.
-type sum struct {
+// A checksum is the hash of some shards after an entry.
+type checksum struct {
 	Index uint64 `json:"index"`
 	Hash  uint64 `json:"hash"`
 }
 
-// compareEvery is how often the leader has one shard compared. 10 min: the whole store in eleven hours.
-const compareEvery = 10 * time.Minute
+// compareInterval is how often the leader has one shard compared. 10 min: the whole store in eleven hours.
+const compareInterval = 10 * time.Minute
 
 // nodeShard has the rows that belong to no entity.
 const nodeShard = 0xFFFF
 
 type comparison struct {
 	mu     sync.Mutex // guards what is below
-	sum    sum
+	sum    checksum
 	stop   context.CancelFunc // ends the adding that is in progress
 	others map[uint64]bool    // the peers with another sum at some time since the start
 }
 
-func (c *comparison) own() sum {
+func (c *comparison) own() checksum {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.sum
 }
 
 // differs notes the sum of a peer, and reports whether it is the first of theirs that differs.
-func (c *comparison) differs(id uint64, theirs sum) bool {
+func (c *comparison) differs(id uint64, theirs checksum) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if theirs.Index != c.sum.Index || theirs == c.sum || c.others[id] {
@@ -63,8 +63,8 @@ func (c *comparison) hasDiffered(id uint64) bool {
 	return c.others[id]
 }
 
-// addUp begins to add up shards as they are now, in place of an earlier comparison.
-func (g *group) addUp(index uint64, shards []uint32) {
+// startChecksum begins to add up shards as they are now, in place of an earlier comparison.
+func (g *group) startChecksum(index uint64, shards []uint32) {
 	c, view := &g.comparison, g.DB.Snapshot()
 	ctx, cancel := context.WithCancel(g.ctx)
 	c.mu.Lock()
@@ -81,7 +81,7 @@ func (g *group) addUp(index uint64, shards []uint32) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if ctx.Err() == nil {
-			c.sum = sum{index, hash}
+			c.sum = checksum{index, hash}
 		}
 	})
 }
@@ -113,23 +113,23 @@ type ComparisonResult struct {
 
 // Compare has all nodes that are running read their whole stores as they are after one entry.
 func (n *Node) Compare() (ComparisonResult, error) {
-	from, err := n.asks.compare(struct{}{})
+	from, err := n.rpcs.compare(struct{}{})
 	if err != nil {
 		return ComparisonResult{}, err
 	}
-	for g := n.group.Load(); sleep(g.ctx, pulseEvery); {
-		if c, done := g.compared(from); done {
+	for g := n.group.Load(); sleep(g.ctx, heartbeatInterval); {
+		if c, done := g.comparisonResult(from); done {
 			return c, nil
 		}
 	}
 	return ComparisonResult{}, errStopping
 }
 
-func (g *group) compared(from uint64) (c ComparisonResult, done bool) {
-	c.Entry = g.pulse.Load().Sum.Index
+func (g *group) comparisonResult(from uint64) (c ComparisonResult, done bool) {
+	c.Entry = g.heartbeat.Load().Sum.Index
 	groups := map[uint64][]string{}
-	for _, m := range g.machine.roster.Load().Members {
-		switch p := g.pulseOf(m.ID); {
+	for _, m := range g.machine.membership.Load().Members {
+		switch p := g.heartbeatOf(m.ID); {
 		case p == nil || !p.Ready && p.Sum.Index != c.Entry:
 			c.Away = append(c.Away, m.Name)
 		case p.Sum.Index != c.Entry || c.Entry < from:

@@ -17,14 +17,14 @@ import (
 	"kith/storage/keyfile"
 )
 
-// logKeptFor is how long after a copy the whole log is kept, so that its receiver can go on from it.
-const logKeptFor = time.Minute
+// logRetentionAfterCopy is how long after a copy the whole log is kept, so that its receiver can go on from it.
+const logRetentionAfterCopy = time.Minute
 
 // sendCopy sends the files of the store, if that has the entry that the receiver asks for.
 func (g *group) sendCopy(w http.ResponseWriter, r *http.Request) {
 	s := g.member.Status()
 	switch {
-	case s.Leader != g.card.ID && g.alive(s.Leader): // The leader keeps its log for the receiver. There may be none until that is back.
+	case s.Leader != g.identity.ID && g.alive(s.Leader): // The leader keeps its log for the receiver. There may be none until that is back.
 		refuse(w, http.StatusMisdirectedRequest, errNotLeading)
 		return
 	case s.Applied.Index < numberIn(r.URL.Query().Get("after")) || len(g.DB.Damaged()) > 0:
@@ -33,33 +33,33 @@ func (g *group) sendCopy(w http.ResponseWriter, r *http.Request) {
 	}
 	g.copies.Add(1)
 	defer g.copies.Add(-1)
-	defer func() { g.copied.Store(int64(time.Since(g.born))) }()
+	defer func() { g.copied.Store(int64(time.Since(g.started))) }()
 	dir := filepath.Join(g.Folders.own("copies"), strconv.FormatUint(newID(), 36))
 	err := os.MkdirAll(filepath.Dir(dir), 0o700)
 	if err == nil {
-		err = g.DB.Send(patient{w}, dir)
+		err = g.DB.Send(deadlineWriter{w}, dir)
 	}
 	if err != nil {
 		g.Log.Warn("a copy of the store was not sent", "node", g.nameOf(numberIn(r.Header.Get(fromField))), "error", err)
 	}
 }
 
-// patient gives up a receiver that reads nothing for a minute: a copy keeps the log, and the files of deleted data.
-type patient struct{ http.ResponseWriter }
+// deadlineWriter gives up a receiver that reads nothing for a minute: a copy keeps the log, and the files of deleted data.
+type deadlineWriter struct{ http.ResponseWriter }
 
-func (p patient) Write(b []byte) (int, error) {
+func (p deadlineWriter) Write(b []byte) (int, error) {
 	_ = http.NewResponseController(p.ResponseWriter).SetWriteDeadline(time.Now().Add(time.Minute)) // Writing fails, too.
 	return p.ResponseWriter.Write(b)
 }
 
 func (g *group) copying() bool {
 	last := time.Duration(g.copied.Load())
-	return g.copies.Load() > 0 || last != 0 && time.Since(g.born)-last < logKeptFor
+	return g.copies.Load() > 0 || last != 0 && time.Since(g.started)-last < logRetentionAfterCopy
 }
 
 // fetchCopy replaces the store by a copy of another node's. If it is interrupted, the next start does it again.
-func fetchCopy(ctx context.Context, f Folders, c *card, log *slog.Logger) error {
-	l, err := newLink(c.Key)
+func fetchCopy(ctx context.Context, f Folders, c *identity, log *slog.Logger) error {
+	l, err := newTransport(c.Key)
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func fetchCopy(ctx context.Context, f Folders, c *card, log *slog.Logger) error 
 		if statusOf(err) == http.StatusGone {
 			return ErrRemoved
 		}
-		if time.Since(said) > awayFor {
+		if time.Since(said) > purgeWait {
 			said = time.Now()
 			log.Warn("no node has sent a copy yet", "error", err)
 		}
@@ -94,32 +94,32 @@ func fetchCopy(ctx context.Context, f Folders, c *card, log *slog.Logger) error 
 	}
 	log.Info("the copy of the store is complete", "took", time.Since(began).Round(time.Millisecond))
 	c.Fetch, c.After = nil, 0
-	return f.writeCard(c)
+	return f.writeIdentity(c)
 }
 
-func fetchInto(ctx context.Context, l *link, c *card, addr, dir string) error {
+func fetchInto(ctx context.Context, l *transport, c *identity, addr, dir string) error {
 	if err := os.RemoveAll(dir); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stalled := time.AfterFunc(askFor, cancel)
+	stalled := time.AfterFunc(rpcTimeout, cancel)
 	defer stalled.Stop()
 	resp, err := l.request(ctx, address{addr: addr}, http.MethodGet, fmt.Sprintf("/copy?after=%d", c.After), nil)
 	if err != nil {
 		return err
 	}
-	return errors.Join(storage.Receive(watched{resp.Body, stalled}, dir, c.Cluster), resp.Body.Close())
+	return errors.Join(storage.Receive(stallReader{resp.Body, stalled}, dir, c.Cluster), resp.Body.Close())
 }
 
-// watched puts off a timer whenever it is read.
-type watched struct {
+// stallReader puts off a timer whenever it is read.
+type stallReader struct {
 	io.ReadCloser
 	stalled *time.Timer
 }
 
-func (w watched) Read(b []byte) (int, error) {
-	w.stalled.Reset(askFor)
+func (w stallReader) Read(b []byte) (int, error) {
+	w.stalled.Reset(rpcTimeout)
 	defer w.stalled.Stop() // The reader's own disk may be slow.
 	return w.ReadCloser.Read(b)
 }

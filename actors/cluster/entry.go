@@ -15,19 +15,19 @@ import (
 
 // An entry is what the log has at one index. It has rows and not commands, so followers run no feature, and versions may differ.
 type entry struct {
-	writes   []entity.Write
-	bulletin host.CommitResults
-	roster   *roster  // nil: as before
-	compare  []uint32 // the shards whose rows each node adds up
+	writes     []entity.Write
+	results    host.CommitResults
+	membership *membership // nil: as before
+	compare    []uint32    // the shards whose rows each node adds up
 
 	replies map[uint64][]byte // those of a decoded entry that this node waits for, by the number of their ticket
 }
 
 func (e *entry) encode() ([]byte, error) {
-	b := &e.bulletin
+	b := &e.results
 	carried := &pb.CarriedEntry{Writes: encodeWrites(e.writes), Stamp: b.Revision, Written: b.Written, Journaled: b.Journaled, Compare: e.compare}
-	if e.roster != nil {
-		carried.Roster = e.roster.text()
+	if e.membership != nil {
+		carried.Roster = e.membership.text()
 	}
 	outcomes, audiences, events := make([]pb.CarriedOutcome, len(b.Calls)), map[*entity.Audience]uint32{}, uint32(0)
 	for i := range b.Calls {
@@ -79,17 +79,17 @@ func decodeEntry(data []byte, registry *entity.Registry, router uint64) (e *entr
 	if err := carried.UnmarshalVT(data); err != nil {
 		return nil, err
 	}
-	e = &entry{bulletin: host.CommitResults{Revision: carried.Stamp, Written: carried.Written, Journaled: carried.Journaled}, compare: carried.Compare}
+	e = &entry{results: host.CommitResults{Revision: carried.Stamp, Written: carried.Written, Journaled: carried.Journaled}, compare: carried.Compare}
 	if e.writes, err = decodeWrites(carried.Writes); err != nil {
 		return nil, err
 	}
-	if e.roster, err = decodeRoster(carried.Roster); err != nil || registry == nil {
+	if e.membership, err = decodeMembership(carried.Roster); err != nil || registry == nil {
 		return e, err
 	}
-	e.bulletin.Calls, e.replies = make([]host.CallResult, len(carried.Outcomes)), map[uint64][]byte{}
+	e.results.Calls, e.replies = make([]host.CallResult, len(carried.Outcomes)), map[uint64][]byte{}
 	events := make([]*entity.Event, 0, len(carried.Outcomes))
 	for i, out := range carried.Outcomes {
-		n := &e.bulletin.Calls[i]
+		n := &e.results.Calls[i]
 		if out.Router == router {
 			decodeResult(n, out)
 			e.replies[out.Number] = out.Reply

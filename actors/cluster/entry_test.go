@@ -38,7 +38,7 @@ func entryOfMessages(t testing.TB, registry *entity.Registry, first, count uint6
 	if err != nil {
 		t.Fatal(err)
 	}
-	e, audience := &entry{bulletin: host.CommitResults{Revision: first, Written: []uint64{9}}}, &entity.Audience{Users: make([]uint64, 20)}
+	e, audience := &entry{results: host.CommitResults{Revision: first, Written: []uint64{9}}}, &entity.Audience{Users: make([]uint64, 20)}
 	for seq := first; seq < first+count; seq++ {
 		text, _ := (&pb.CarriedEvent{Of: &pb.CarriedRef{Tenant: 1, Kind: pb.Kind_CONVERSATION, Id: 9}, Type: messageSent, Seq: seq, Body: body}).MarshalVT() // It cannot fail.
 		event, err := registry.UnmarshalEvent(text)
@@ -47,7 +47,7 @@ func entryOfMessages(t testing.TB, registry *entity.Registry, first, count uint6
 		}
 		event.Audience = audience
 		e.writes = append(e.writes, entity.Write{Key: fmt.Appendf(nil, "%024d", seq), Val: body})
-		e.bulletin.Calls = append(e.bulletin.Calls, host.CallResult{
+		e.results.Calls = append(e.results.Calls, host.CallResult{
 			ID: host.CallID{Router: ownRouter + seq%3, Number: seq}, Result: entity.Result{Reply: &pb.SendResponse{Seq: seq}}, Events: []*entity.Event{event},
 		})
 	}
@@ -81,8 +81,8 @@ func FuzzEntry(f *testing.F) {
 	registry := allFeatures(f)
 	f.Add(encoded(f, entryOfMessages(f, registry, 1, 3)))
 	f.Add(encoded(f, &entry{writes: everyKindOfWrite, compare: []uint32{1}}))
-	f.Add(encoded(f, &entry{roster: &roster{Cluster: 1, Members: []member{{ID: 1, Name: "a", Voter: true}}}}))
-	f.Add(encoded(f, &entry{bulletin: host.CommitResults{Calls: []host.CallResult{{ID: host.CallID{Router: ownRouter}, Result: entity.Result{Err: errCrowded}}}}}))
+	f.Add(encoded(f, &entry{membership: &membership{Cluster: 1, Members: []member{{ID: 1, Name: "a", Voter: true}}}}))
+	f.Add(encoded(f, &entry{results: host.CommitResults{Calls: []host.CallResult{{ID: host.CallID{Router: ownRouter}, Result: entity.Result{Err: errOverloaded}}}}}))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		first, err := decodeEntry(data, registry, ownRouter)
 		if err != nil {
@@ -118,7 +118,7 @@ func BenchmarkEntry(b *testing.B) {
 				b.Fatal(err)
 			}
 			defer db.Close()
-			m := &machine{db: db, router: ownRouter, replica: &host.Replica{Config: host.Config{Registry: registry}}, applied: func(uint64, *entry) {}}
+			m := &stateMachine{db: db, router: ownRouter, replica: &host.Replica{Config: host.Config{Registry: registry}}, applied: func(uint64, *entry) {}}
 			from := raft.Entry{Data: encoded(b, entryOfMessages(b, registry, 1, count))}
 			for b.ReportAllocs(); b.Loop(); from.Index++ {
 				if err := m.Apply(from); err != nil {

@@ -24,7 +24,7 @@ type Files struct {
 	objects.Store // of this node
 	node          *Node
 	incoming      string      // a folder on the same disk, for objects that are being received
-	lacking       atomic.Bool // mendIfLacking is waiting
+	repairPending atomic.Bool // repairIfMissing is waiting
 }
 
 // Uploads is the part of a node that has unfinished uploads. files.Service is one.
@@ -53,7 +53,7 @@ func (f *Files) Serve(uploads Uploads) {
 		})
 	}
 	handle("PUT /objects", func(_ http.ResponseWriter, r *http.Request, name string) error {
-		return f.keep(r.Context(), name, r.Body, int64(numberIn(r.URL.Query().Get("length"))), nil)
+		return f.storeCopy(r.Context(), name, r.Body, int64(numberIn(r.URL.Query().Get("length"))), nil)
 	})
 	handle("GET /objects", func(w http.ResponseWriter, r *http.Request, name string) error {
 		body, err := f.Store.Open(r.Context(), name, int64(numberIn(r.URL.Query().Get("offset"))), int64(numberIn(r.URL.Query().Get("length"))))
@@ -77,7 +77,7 @@ func send(w http.ResponseWriter, body io.ReadCloser, r *http.Request) {
 	defer body.Close() //nolint:errcheck // It was only read.
 	length := r.URL.Query().Get("length")
 	w.Header().Set("Content-Length", length)
-	_, _ = io.CopyN(patient{w}, body, int64(numberIn(length))) // The other side notices.
+	_, _ = io.CopyN(deadlineWriter{w}, body, int64(numberIn(length))) // The other side notices.
 }
 
 // A HashCheck reports whether a SHA-256 is that of an object. nil: any is.
@@ -85,8 +85,8 @@ type HashCheck = func(hash []byte) (bool, error)
 
 var errChanged = errors.New("the disk of the other node has changed its bytes")
 
-// keep stores an object that comes from another node.
-func (f *Files) keep(ctx context.Context, name string, body io.Reader, length int64, fits HashCheck) error {
+// storeCopy stores an object that comes from another node.
+func (f *Files) storeCopy(ctx context.Context, name string, body io.Reader, length int64, fits HashCheck) error {
 	if f.node.DB.Low() {
 		return errors.New("its disk is nearly full")
 	}
@@ -129,7 +129,7 @@ func (f *Files) Put(ctx context.Context, name, path string) error {
 			defer p.missed.Store(true)
 		}
 	}
-	return g.byMost(func(p *peer) (err error) {
+	return g.onQuorum(func(p *peer) (err error) {
 		defer func() {
 			if err != nil {
 				g.spawn(func() { <-stored; p.missed.Store(true) })
@@ -142,7 +142,7 @@ func (f *Files) Put(ctx context.Context, name, path string) error {
 			return err
 		}
 		defer p.whileAlive(sending, cancel)()
-		resp, err := g.link.request(sending, p.address(), http.MethodPut, fmt.Sprintf("/objects/%s?length=%d", name, info.Size()), body)
+		resp, err := g.transport.request(sending, p.address(), http.MethodPut, fmt.Sprintf("/objects/%s?length=%d", name, info.Size()), body)
 		if err != nil {
 			return err
 		}
@@ -150,13 +150,13 @@ func (f *Files) Put(ctx context.Context, name, path string) error {
 	})
 }
 
-// namedWithin is how long the rows may take to name an object that is stored. A look before that would not miss it.
-const namedWithin = 2 * time.Second
+// referenceDelay is how long the rows may take to name an object that is stored. A look before that would not miss it.
+const referenceDelay = 2 * time.Second
 
-// tellMissed has a peer that has missed an object compare its files with its rows. From then on it says that it lacks
+// notifyMissedObject has a peer that has missed an object compare its files with its rows. From then on it says that it lacks
 // files, until it has them all.
-func (g *group) tellMissed(p *peer) {
-	if p.alive() && p.missed.Swap(false) && sleep(p.ctx, namedWithin) && g.ask(p, stockPath, struct{}{}, &struct{}{}) != nil {
+func (g *group) notifyMissedObject(p *peer) {
+	if p.alive() && p.missed.Swap(false) && sleep(p.ctx, referenceDelay) && g.call(p, fileSyncPath, struct{}{}, &struct{}{}) != nil {
 		p.missed.Store(true)
 	}
 }
@@ -166,7 +166,7 @@ func (p *peer) whileAlive(ctx context.Context, cancel func()) (stop func()) {
 	ctx, stop = context.WithCancel(ctx)
 	go func() { // It ends with ctx.
 		for sleep(ctx, time.Second) {
-			if p.silence() > awayAfter {
+			if p.silence() > downTimeout {
 				cancel()
 			}
 		}
@@ -181,20 +181,20 @@ func (f *Files) Open(ctx context.Context, name string, offset, length int64) (io
 		return body, err
 	}
 	if body, err = f.fromOthers(ctx, fmt.Sprintf("/objects/%s?offset=%d&length=%d", name, offset, length)); err == nil {
-		f.mendIfLacking(name, offset, length)
+		f.repairIfMissing(name, offset, length)
 	}
 	return body, err
 }
 
-// mendIfLacking calls Mend, unless a range of an object comes soon: a new one may be on its way here.
-func (f *Files) mendIfLacking(name string, offset, length int64) {
-	if f.lacking.Swap(true) {
+// repairIfMissing calls Mend, unless a range of an object comes soon: a new one may be on its way here.
+func (f *Files) repairIfMissing(name string, offset, length int64) {
+	if f.repairPending.Swap(true) {
 		return
 	}
 	g := f.node.group.Load()
 	g.spawn(func() {
-		defer f.lacking.Store(false)
-		sleep(g.ctx, namedWithin)
+		defer f.repairPending.Store(false)
+		sleep(g.ctx, referenceDelay)
 		if body, err := f.Store.Open(g.ctx, name, offset, length); err != nil || body.Close() != nil {
 			f.Repair()
 		}
@@ -213,16 +213,16 @@ func (f *Files) fromOthers(ctx context.Context, path string) (first io.ReadClose
 // askOthers passes the bytes of one node after the other to take, until it accepts them. If most voters have none, nobody has.
 func (f *Files) askOthers(ctx context.Context, path string, take func(io.ReadCloser) error) error {
 	g := f.node.group.Load()
-	lacks, errs := map[uint64]bool{g.card.ID: true}, []error{errors.New("this node lacks an object, and cannot get it from those that may have it")}
+	lacks, errs := map[uint64]bool{g.identity.ID: true}, []error{errors.New("this node lacks an object, and cannot get it from those that may have it")}
 	for _, p := range *g.peers.Load() {
 		if !p.alive() {
 			continue
 		}
 		reading, cancel := context.WithCancel(ctx)
 		p.whileAlive(reading, cancel)
-		resp, err := g.link.request(reading, p.address(), http.MethodGet, path, nil)
+		resp, err := g.transport.request(reading, p.address(), http.MethodGet, path, nil)
 		if err == nil {
-			if err = take(cancelling{resp.Body, cancel}); err == nil {
+			if err = take(cancelOnClose{resp.Body, cancel}); err == nil {
 				return nil
 			}
 		}
@@ -231,18 +231,18 @@ func (f *Files) askOthers(ctx context.Context, path string, take func(io.ReadClo
 			errs = append(errs, err) // It has the object, whatever the others say.
 		}
 	}
-	if len(errs) > 1 || g.machine.roster.Load().spare(func(id uint64) bool { return lacks[id] }) < 0 {
+	if len(errs) > 1 || g.machine.membership.Load().spare(func(id uint64) bool { return lacks[id] }) < 0 {
 		return errors.Join(errs...)
 	}
 	return objects.ErrNotFound
 }
 
-type cancelling struct {
+type cancelOnClose struct {
 	io.ReadCloser
 	cancel func()
 }
 
-func (c cancelling) Close() error {
+func (c cancelOnClose) Close() error {
 	defer c.cancel()
 	return c.ReadCloser.Close()
 }
@@ -262,7 +262,7 @@ func (f *Files) Fetch(ctx context.Context, name string, length int64, fits HashC
 // Replace gets an object from a node whose copy fits, in place of any that this one has.
 func (f *Files) Replace(ctx context.Context, name string, length int64, fits HashCheck) error {
 	return f.askOthers(ctx, fmt.Sprintf("/objects/%s?length=%d", name, length), func(body io.ReadCloser) error {
-		return errors.Join(f.keep(ctx, name, body, length, fits), body.Close())
+		return errors.Join(f.storeCopy(ctx, name, body, length, fits), body.Close())
 	})
 }
 
@@ -289,8 +289,8 @@ func (f *Files) DeleteCopies(ctx context.Context, name string) {
 	}
 	for _, p := range *g.peers.Load() {
 		if p.alive() {
-			asking, cancel := context.WithTimeout(ctx, awayAfter)
-			if resp, err := g.link.request(asking, p.address(), http.MethodDelete, "/objects/"+name, nil); err == nil {
+			asking, cancel := context.WithTimeout(ctx, downTimeout)
+			if resp, err := g.transport.request(asking, p.address(), http.MethodDelete, "/objects/"+name, nil); err == nil {
 				_ = resp.Body.Close() // It is empty.
 			}
 			cancel()

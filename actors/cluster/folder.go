@@ -21,8 +21,8 @@ import (
 // Folder is the folder of a member in its data folder. It has the card, the log, and copies that are being sent.
 const Folder = "cluster"
 
-// A card says which member a data folder is. It has the cluster's key, so only its owner may read it.
-type card struct {
+// A identity says which member a data folder is. It has the cluster's key, so only its owner may read it.
+type identity struct {
 	ID      uint64 `json:"id"`
 	Cluster uint64 `json:"cluster"` // the incarnation of the store; 0: it has not been admitted yet
 	Log     uint64 `json:"log"`     // the incarnation of its log
@@ -49,12 +49,12 @@ func (f Folders) own(name string) string { return filepath.Join(f.Data, Folder, 
 
 // IsMember reports whether the data folder belongs to a cluster.
 func (f Folders) IsMember() bool {
-	c, _ := f.readCard() // A damaged one is refused later.
+	c, _ := f.readIdentity() // A damaged one is refused later.
 	return c != nil && c.Cluster != 0
 }
 
-// readCard returns nil if the folder is no member.
-func (f Folders) readCard() (*card, error) {
+// readIdentity returns nil if the folder is no member.
+func (f Folders) readIdentity() (*identity, error) {
 	text, err := keyfile.ReadPrivate(f.own("member.json"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -62,14 +62,14 @@ func (f Folders) readCard() (*card, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &card{}
+	c := &identity{}
 	if json.Unmarshal(text, c) != nil || c.ID == 0 || (c.Cluster != 0 || c.Recovered) && len(c.Key) != ed25519.SeedSize {
-		return nil, unfit(f.own("member.json") + " is damaged")
+		return nil, unusableFolder(f.own("member.json") + " is damaged")
 	}
 	return c, nil
 }
 
-func (f Folders) writeCard(c *card) error {
+func (f Folders) writeIdentity(c *identity) error {
 	text, _ := json.MarshalIndent(c, "", "  ") // It cannot fail.
 	if err := keyfile.MakeFolder(f.own("")); err != nil {
 		return err
@@ -77,8 +77,8 @@ func (f Folders) writeCard(c *card) error {
 	return keyfile.Replace(f.own("member.json"), append(text, '\n'))
 }
 
-// unfit returns the error for a folder that cannot be the member that it was.
-func unfit(why string) error {
+// unusableFolder returns the error for a folder that cannot be the member that it was.
+func unusableFolder(why string) error {
 	return fmt.Errorf("%s, so this folder cannot take part in its cluster. If the others are running, move it aside and join again; "+
 		"if most of them are lost for ever, run kith cluster recover", why)
 }
@@ -87,7 +87,7 @@ func unfit(why string) error {
 const logCacheBytes, logMemTableBytes, logFiles = 4 << 20, 8 << 20, 100
 
 // openLog opens the log of a member. If the card has none yet, it creates one, and notes that in the card.
-func (f Folders) openLog(c *card, log *slog.Logger) (*storage.DB, *raft.Log, error) {
+func (f Folders) openLog(c *identity, log *slog.Logger) (*storage.DB, *raft.Log, error) {
 	dir := f.own("log")
 	if c.Log == 0 {
 		if err := os.RemoveAll(dir); err != nil {
@@ -98,7 +98,7 @@ func (f Folders) openLog(c *card, log *slog.Logger) (*storage.DB, *raft.Log, err
 		Dir: dir, MustExist: c.Log != 0, ShortLived: true, CacheBytes: logCacheBytes, MemTableBytes: logMemTableBytes, MaxOpenFiles: logFiles, Logger: log,
 	})
 	if errors.Is(err, storage.ErrMissing) || errors.Is(err, storage.ErrDamaged) {
-		err = unfit(fmt.Sprintf("the log in %s is missing or damaged", dir))
+		err = unusableFolder(fmt.Sprintf("the log in %s is missing or damaged", dir))
 	}
 	if err != nil {
 		return nil, nil, err

@@ -13,53 +13,53 @@ import (
 
 // This file has what only the leader decides: who is a member, who votes, and who leads next.
 
-// govern keeps the roster up to date until the term ends.
-func (t *term) govern() {
-	for compared := time.Now(); sleep(t.ctx, pulseEvery); {
-		if t.pulse.Load().Unfit {
-			t.handOver()
+// manageMembers keeps the roster up to date until the term ends.
+func (t *term) manageMembers() {
+	for compared := time.Now(); sleep(t.ctx, heartbeatInterval); {
+		if t.heartbeat.Load().Unfit {
+			t.transferLeadership()
 		}
-		if err := t.amend(); err != nil && t.ctx.Err() == nil {
+		if err := t.updateMembership(); err != nil && t.ctx.Err() == nil {
 			t.Log.Warn("the list of the cluster's nodes cannot be changed", "error", err)
 		}
-		if time.Since(compared) >= compareEvery {
+		if time.Since(compared) >= compareInterval {
 			compared = time.Now()
-			shard := uint32(compared.Unix()/int64(compareEvery.Seconds())) % entity.Shards
+			shard := uint32(compared.Unix()/int64(compareInterval.Seconds())) % entity.Shards
 			_ = t.propose(t.number, &entry{compare: []uint32{shard, nodeShard}}) // The next leader goes on.
 		}
 	}
 }
 
-// handOver asks a voter that is fit to lead, and reports whether there is one.
-func (g *group) handOver() bool {
-	fit := slices.DeleteFunc(g.machine.roster.Load().ids(true), func(id uint64) bool {
-		p := g.pulseOf(id)
-		return id == g.card.ID || p == nil || p.Unfit
+// transferLeadership asks a voter that is fit to lead, and reports whether there is one.
+func (g *group) transferLeadership() bool {
+	fit := slices.DeleteFunc(g.machine.membership.Load().ids(true), func(id uint64) bool {
+		p := g.heartbeatOf(id)
+		return id == g.identity.ID || p == nil || p.Unfit
 	})
 	return len(fit) > 0 && g.member.TransferLeadership(fit...)
 }
 
-// amend gives a vote to a node that has caught up, and notes new names, addresses and versions.
-func (t *term) amend() error {
-	t.changing.Lock()
-	defer t.changing.Unlock()
-	now := t.machine.roster.Load()
+// updateMembership gives a vote to a node that has caught up, and notes new names, addresses and versions.
+func (t *term) updateMembership() error {
+	t.changeMu.Lock()
+	defer t.changeMu.Unlock()
+	now := t.machine.membership.Load()
 	next, contract := now.clone(), uint32(entity.Contract)
 	var fit []*member
 	for i := range next.Members {
 		m := &next.Members[i]
-		pulse := t.pulseOf(m.ID)
-		if pulse == nil {
+		heartbeat := t.heartbeatOf(m.ID)
+		if heartbeat == nil {
 			contract = now.Contract
 			continue
 		}
-		if contract = min(contract, pulse.Contract); next.byName(pulse.Name) == nil {
-			m.Name = pulse.Name
+		if contract = min(contract, heartbeat.Contract); next.byName(heartbeat.Name) == nil {
+			m.Name = heartbeat.Name
 		}
-		if m.Addr = t.link.addr; m.ID != t.card.ID {
+		if m.Addr = t.transport.addr; m.ID != t.identity.ID {
 			m.Addr = t.addrOf(m.ID)
 		}
-		if !m.Voter && pulse.Ready && pulse.HasFiles {
+		if !m.Voter && heartbeat.Ready && heartbeat.HasFiles {
 			fit = append(fit, m)
 		}
 	}
@@ -73,7 +73,7 @@ func (t *term) amend() error {
 	if bytes.Equal(next.text(), now.text()) {
 		return nil
 	}
-	return t.propose(t.number, &entry{roster: next})
+	return t.propose(t.number, &entry{membership: next})
 }
 
 func (g *group) addrOf(id uint64) string {
@@ -84,8 +84,8 @@ func (g *group) addrOf(id uint64) string {
 }
 
 // change gives a member another role. changing is held.
-func (t *term) change(id uint64, role raft.Role, next *roster) error {
-	data, err := (&entry{roster: next}).encode()
+func (t *term) change(id uint64, role raft.Role, next *membership) error {
+	data, err := (&entry{membership: next}).encode()
 	if err != nil {
 		return err
 	}
@@ -94,26 +94,26 @@ func (t *term) change(id uint64, role raft.Role, next *roster) error {
 	return lostAsRefusal(<-result)
 }
 
-func (t *term) invite(i invited) (none struct{}, err error) {
-	t.changing.Lock()
-	defer t.changing.Unlock()
-	next := t.machine.roster.Load().clone()
-	next.Invitations = slices.DeleteFunc(next.Invitations, func(i invited) bool { return t.Now().After(i.Until) })
+func (t *term) invite(i invitationRecord) (none struct{}, err error) {
+	t.changeMu.Lock()
+	defer t.changeMu.Unlock()
+	next := t.machine.membership.Load().clone()
+	next.Invitations = slices.DeleteFunc(next.Invitations, func(i invitationRecord) bool { return t.Now().After(i.Until) })
 	if len(next.Invitations) >= maxInvitations {
 		return none, entity.Errorf(entity.TooLarge, "there are %d invitations already; each ends an hour after it was made", maxInvitations)
 	}
 	next.Invitations = append(next.Invitations, i)
-	return none, lostAsRefusal(t.propose(t.number, &entry{roster: next}))
+	return none, lostAsRefusal(t.propose(t.number, &entry{membership: next}))
 }
 
 // admit adds a member without a vote. One that has the name of a member that is away takes its place.
-func (t *term) admit(a application) (none struct{}, err error) {
-	t.changing.Lock()
-	defer t.changing.Unlock()
-	next := t.machine.roster.Load().clone()
+func (t *term) admit(a joinRequest) (none struct{}, err error) {
+	t.changeMu.Lock()
+	defer t.changeMu.Unlock()
+	next := t.machine.membership.Load().clone()
 	if !a.HasKey {
 		hash := sha256.Sum256(a.Secret)
-		i := slices.IndexFunc(next.Invitations, func(i invited) bool { return bytes.Equal(i.Hash, hash[:]) })
+		i := slices.IndexFunc(next.Invitations, func(i invitationRecord) bool { return bytes.Equal(i.Hash, hash[:]) })
 		if i < 0 || t.Now().After(next.Invitations[i].Until) || next.Invitations[i].UsedBy != 0 && next.Invitations[i].UsedBy != a.ID {
 			return none, entity.Errorf(entity.Denied, "this invitation was used already or has expired; get a new one with kith cluster invite")
 		}
@@ -127,12 +127,12 @@ func (t *term) admit(a application) (none struct{}, err error) {
 		return none, entity.Errorf(entity.Invalid, "this node cannot join as it is; give it a new data folder, and check cluster.name and cluster.listen")
 	case a.Contract < next.Contract:
 		return none, entity.Errorf(entity.Conflict, "this program is older than those of the cluster; use the same version")
-	case namesake != nil && (namesake.ID == t.card.ID || t.peer(namesake.ID).silence() < awayAfter):
+	case namesake != nil && (namesake.ID == t.identity.ID || t.peer(namesake.ID).silence() < downTimeout):
 		return none, entity.Errorf(entity.Exhausted, "a node named %s is running; stop it if this one replaces it, or choose another cluster.name", a.Name)
 	case namesake != nil:
 		t.Log.Warn("a node has come back with an empty folder, and joins as a new one", "node", a.Name)
 		old := namesake.ID
-		if err := t.change(old, raft.Removed, t.machine.roster.Load().without(old)); err != nil {
+		if err := t.change(old, raft.Removed, t.machine.membership.Load().without(old)); err != nil {
 			return none, err
 		}
 		next = next.without(old)
@@ -144,32 +144,32 @@ func (t *term) admit(a application) (none struct{}, err error) {
 	return none, t.change(a.ID, raft.Learner, next)
 }
 
-func (g *group) named(name string) (*member, error) {
-	if m := g.machine.roster.Load().byName(name); m != nil {
+func (g *group) memberByName(name string) (*member, error) {
+	if m := g.machine.membership.Load().byName(name); m != nil {
 		return m, nil
 	}
 	return nil, entity.Errorf(entity.NotFound, "there is no node named %s; kith cluster status lists them", name)
 }
 
-func (t *term) giveLead(name string) (none struct{}, err error) {
-	m, err := t.named(name)
-	if err != nil || m.ID == t.card.ID {
+func (t *term) transferLeadershipTo(name string) (none struct{}, err error) {
+	m, err := t.memberByName(name)
+	if err != nil || m.ID == t.identity.ID {
 		return none, err
 	}
-	if p := t.pulseOf(m.ID); !m.Voter || p == nil || p.Unfit {
+	if p := t.heartbeatOf(m.ID); !m.Voter || p == nil || p.Unfit {
 		return none, entity.Errorf(entity.Conflict, "%s cannot lead: it has no vote, is away or stopping, or has a problem with its disk or its clock", name)
 	}
-	if err := t.yield(func() bool { return t.member.TransferLeadership(m.ID) }); err != nil {
+	if err := t.stepDown(func() bool { return t.member.TransferLeadership(m.ID) }); err != nil {
 		return none, err
 	}
 	return none, errNotLeading // So the next leader says whether it is the one.
 }
 
-// yield returns nil when the term has ended.
-func (t *term) yield(handOver func() bool) error {
-	ctx, cancel := context.WithTimeout(t.ctx, handOverFor)
+// stepDown returns nil when the term has ended.
+func (t *term) stepDown(handOver func() bool) error {
+	ctx, cancel := context.WithTimeout(t.ctx, transferTimeout)
 	defer cancel()
-	for handOver(); sleep(ctx, pulseEvery); {
+	for handOver(); sleep(ctx, heartbeatInterval); {
 		handOver()
 	}
 	if t.ctx.Err() == nil {
@@ -189,12 +189,12 @@ func (t *term) compareAll(struct{}) (uint64, error) {
 
 // Remove takes a node out of the cluster for ever.
 func (n *Node) Remove(name string) error {
-	_, err := n.asks.remove(name)
+	_, err := n.rpcs.remove(name)
 	return err
 }
 
 // TransferLeadership returns when a node leads.
 func (n *Node) TransferLeadership(name string) error {
-	_, err := n.asks.lead(name)
+	_, err := n.rpcs.lead(name)
 	return err
 }

@@ -27,43 +27,43 @@ import (
 // A group is a Node's part in a cluster.
 type group struct {
 	*Node
-	card       *card
-	born       time.Time
-	link       *link
+	identity   *identity
+	started    time.Time
+	transport  *transport
 	server     *http.Server
-	porch      *porch
+	listener   *peerListener
 	logStore   *storage.DB
 	entries    *raft.Log
 	member     *raft.Member
-	machine    machine
+	machine    stateMachine
 	router     router
 	commitWait prometheus.Histogram
 
-	toCourier chan errand
-	errands   atomic.Int64  // that wait for an entry
-	changed   chan struct{} // the member's status
-	term      atomic.Pointer[term]
-	stock     atomic.Pointer[stocktaking] // the last one that this node has asked for
-	changing  sync.Mutex                  // held by the leader while it changes the roster or the tenants
+	toPublisher chan publishJob
+	waitingJobs atomic.Int64  // that wait for an entry
+	changed     chan struct{} // the member's status
+	term        atomic.Pointer[term]
+	fileSync    atomic.Pointer[fileSync] // the last one that this node has asked for
+	changeMu    sync.Mutex               // held by the leader while it changes the roster or the tenants
 
-	meeting    sync.Mutex // held to replace peers
+	peersMu    sync.Mutex // held to replace peers
 	peers      atomic.Pointer[map[uint64]*peer]
-	pulse      atomic.Pointer[Heartbeat]
+	heartbeat  atomic.Pointer[Heartbeat]
 	comparison comparison
 	copies     atomic.Int64 // of the store that are being sent
 	copied     atomic.Int64 // when the last one ended, since born
 
-	touched            atomic.Int64 // when it was last certain of the leader, since born
-	inTouch, cutOff    atomic.Bool  // it has been at some time; it has not been for awayAfter
-	confirming, failed atomic.Bool
-	lowDisks           atomic.Bool // see lacksRoom
-	leaders            atomic.Uint64
-	rival              atomic.Pointer[time.Time] // when a node last called that has the key, but is of another cluster
+	lastContact          atomic.Int64 // when it was last certain of the leader, since born
+	hadContact, isolated atomic.Bool  // it has been at some time; it has not been for downTimeout
+	confirming, failed   atomic.Bool
+	lowDisks             atomic.Bool // see quorumLacksSpace
+	leaders              atomic.Uint64
+	foreignClusterSeen   atomic.Pointer[time.Time] // when a node last called that has the key, but is of another cluster
 
-	ctx      context.Context
-	cancel   context.CancelFunc
-	entering sync.Mutex // held to add to running from outside of it, and to cancel
-	running  sync.WaitGroup
+	ctx       context.Context
+	cancel    context.CancelFunc
+	runningMu sync.Mutex // held to add to running from outside of it, and to cancel
+	running   sync.WaitGroup
 }
 
 // ErrBehind ends a node that has to fetch a copy of the store, which it does when it is started again.
@@ -72,32 +72,32 @@ var ErrBehind = raft.ErrBehind
 var errStopping = entity.Errorf(entity.Overloaded, "the node is stopping")
 
 const (
-	// pollEvery is how often something is looked at that is soon over.
-	pollEvery = 10 * time.Millisecond
+	// pollInterval is how often something is looked at that is soon over.
+	pollInterval = 10 * time.Millisecond
 	// maxUnpublished bounds the entries that are applied and not yet passed on to sessions. Then applying waits.
 	maxUnpublished = 64
 	// maxConnections bounds those from other nodes. Each has three streams, and files that it sends or fetches.
 	maxConnections = 256
 	// Descriptors is about how many file descriptors a member needs: for connections in both directions, and its log.
-	Descriptors = 2*maxConnections + maxStrangers + logFiles
+	Descriptors = 2*maxConnections + maxUnauthenticated + logFiles
 )
 
-// ownCard returns the card of this node, or nil if it is a single server.
-func (n *Node) ownCard() (*card, error) {
-	c, err := n.Folders.readCard()
+// ownIdentity returns the card of this node, or nil if it is a single server.
+func (n *Node) ownIdentity() (*identity, error) {
+	c, err := n.Folders.readIdentity()
 	if err != nil {
 		return nil, err
 	}
-	r, _, err := readRoster(n.DB, n.DB.Incarnation())
+	r, _, err := readMembership(n.DB, n.DB.Incarnation())
 	switch {
 	case err != nil:
 		return nil, err
 	case c == nil && r != nil:
-		return nil, unfit(n.Folders.own("") + " is missing")
+		return nil, unusableFolder(n.Folders.own("") + " is missing")
 	case c == nil || c.Cluster == 0:
 		return nil, nil
 	case c.Cluster != n.DB.Incarnation():
-		return nil, unfit("the store was copied or restored, and may have forgotten what this node has promised")
+		return nil, unusableFolder("the store was copied or restored, and may have forgotten what this node has promised")
 	case r == nil: // Founding was interrupted before anybody was invited.
 		return nil, os.RemoveAll(n.Folders.own(""))
 	case r.Contract > entity.Contract:
@@ -106,7 +106,7 @@ func (n *Node) ownCard() (*card, error) {
 	return c, nil
 }
 
-func (n *Node) openMember(c *card, cfg host.Config) error {
+func (n *Node) openMember(c *identity, cfg host.Config) error {
 	g, err := n.startGroup(c, nil)
 	if err != nil {
 		return err
@@ -125,7 +125,7 @@ func (n *Node) openMember(c *card, cfg host.Config) error {
 }
 
 // startGroup starts the member and its streams. found, if set, is called when the address and the log are ready.
-func (n *Node) startGroup(c *card, found func(addr string) error) (g *group, err error) {
+func (n *Node) startGroup(c *identity, found func(addr string) error) (g *group, err error) {
 	c.Listen = cmp.Or(n.Settings.Listen, c.Listen)
 	listener, err := net.Listen("tcp", c.Listen)
 	if err != nil {
@@ -134,7 +134,7 @@ func (n *Node) startGroup(c *card, found func(addr string) error) (g *group, err
 	if strings.HasSuffix(c.Listen, ":0") {
 		c.Listen = listener.Addr().String()
 	}
-	g = &group{Node: n, card: c, born: time.Now(), toCourier: make(chan errand, maxUnpublished), changed: make(chan struct{}, 1)}
+	g = &group{Node: n, identity: c, started: time.Now(), toPublisher: make(chan publishJob, maxUnpublished), changed: make(chan struct{}, 1)}
 	if g.logStore, g.entries, err = n.Folders.openLog(c, n.Log); err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
@@ -143,44 +143,44 @@ func (n *Node) startGroup(c *card, found func(addr string) error) (g *group, err
 	}
 	n.group.Store(g)
 	n.DB.CountFsyncsOf(g.logStore)
-	g.takeOwnPulse()
-	g.handle()
-	g.Sessions.WatchPresence(func(m entity.PresenceChange) { g.tell(note{move: m}) })
-	g.followRoster(g.machine.roster.Load())
-	g.porch = newPorch(listener)
+	g.updateHeartbeat()
+	g.registerRoutes()
+	g.Sessions.WatchPresence(func(m entity.PresenceChange) { g.broadcast(gossip{presence: m}) })
+	g.syncPeers(g.machine.membership.Load())
+	g.listener = newPeerListener(listener)
 	g.server = &http.Server{
-		Handler: g, ReadHeaderTimeout: connectFor, IdleTimeout: 2 * time.Minute, ErrorLog: log.New(io.Discard, "", 0),
-		BaseContext: func(net.Listener) context.Context { return g.ctx }, ConnContext: withGuest, DisableGeneralOptionsHandler: true,
+		Handler: g, ReadHeaderTimeout: connectTimeout, IdleTimeout: 2 * time.Minute, ErrorLog: log.New(io.Discard, "", 0),
+		BaseContext: func(net.Listener) context.Context { return g.ctx }, ConnContext: withPeerConn, DisableGeneralOptionsHandler: true,
 	}
-	secure := tls.NewListener(g.porch, &tls.Config{MinVersion: tls.VersionTLS13, Certificates: g.link.own, ClientAuth: tls.RequestClientCert})
+	secure := tls.NewListener(g.listener, &tls.Config{MinVersion: tls.VersionTLS13, Certificates: g.transport.own, ClientAuth: tls.RequestClientCert})
 	g.spawn(func() { _ = g.server.Serve(secure) }) // It ends with stop.
 	g.spawn(func() { g.member.Run(g.ctx) })
-	g.spawn(func() { g.beat(g.ctx) })
+	g.spawn(func() { g.runHeartbeats(g.ctx) })
 	return g, nil
 }
 
 func (g *group) startMember(found func(addr string) error) (err error) {
-	if g.card.Log != g.logStore.Incarnation() {
-		return unfit("the log was copied or restored, and may have forgotten what this node has promised")
+	if g.identity.Log != g.logStore.Incarnation() {
+		return unusableFolder("the log was copied or restored, and may have forgotten what this node has promised")
 	}
-	if g.link, err = newLink(g.card.Key); err != nil {
+	if g.transport, err = newTransport(g.identity.Key); err != nil {
 		return err
 	}
-	g.link.cluster, g.link.id, g.link.addr = g.card.Cluster, g.card.ID, cmp.Or(g.Settings.Advertise, g.card.Listen)
-	if err = errors.Join(g.Folders.writeCard(g.card), os.RemoveAll(g.Folders.own("copies"))); err == nil && found != nil {
-		err = found(g.link.addr)
+	g.transport.cluster, g.transport.id, g.transport.addr = g.identity.Cluster, g.identity.ID, cmp.Or(g.Settings.Advertise, g.identity.Listen)
+	if err = errors.Join(g.Folders.writeIdentity(g.identity), os.RemoveAll(g.Folders.own("copies"))); err == nil && found != nil {
+		err = found(g.transport.addr)
 	}
-	r, applied, readErr := readRoster(g.DB, g.card.Cluster)
+	r, applied, readErr := readMembership(g.DB, g.identity.Cluster)
 	if err = errors.Join(err, readErr); err != nil {
 		return err
 	}
 	g.router.id, g.commitWait = newID(), newCommitWait()
 	g.machine.db, g.machine.router, g.machine.applied = g.DB, g.router.id, g.applied
-	g.machine.signOuts.ousts = g.Sessions.SignedOutDevices
-	g.machine.roster.Store(r)
+	g.machine.signOuts.signedOut = g.Sessions.SignedOutDevices
+	g.machine.membership.Store(r)
 	g.peers.Store(&map[uint64]*peer{})
 	g.member, err = raft.Start(raft.Config{
-		ID: g.card.ID, Log: g.entries, Machine: &g.machine, Applied: applied, Voters: r.ids(true), Learners: r.ids(false), Send: g.send, Fail: g.fail,
+		ID: g.identity.ID, Log: g.entries, Machine: &g.machine, Applied: applied, Voters: r.ids(true), Learners: r.ids(false), Send: g.send, Fail: g.fail,
 		Changed: func() {
 			select {
 			case g.changed <- struct{}{}:
@@ -195,70 +195,70 @@ func (g *group) startMember(found func(addr string) error) (err error) {
 	return err
 }
 
-// handle adds what the nodes ask of each other.
-func (g *group) handle() {
+// registerRoutes adds what the nodes ask of each other.
+func (g *group) registerRoutes() {
 	g.routes.HandleFunc(streamMethod+" /raft", g.readMessages)
-	g.routes.HandleFunc(streamMethod+" /notes", g.readNotes)
+	g.routes.HandleFunc(streamMethod+" /notes", g.readGossip)
 	g.routes.HandleFunc(streamMethod+" /calls", g.readCalls)
 	g.routes.HandleFunc("GET /copy", g.sendCopy)
-	g.routes.Handle("POST "+presentPath, answering(g.answerRollCall))
-	g.routes.Handle("POST "+stockPath, answering(g.answerStock))
-	g.routes.Handle("POST /standing", answering(func(*http.Request, struct{}) (standing, error) {
-		return standing{g.card.ID, g.member.Status().Leader, g.entries.Last()}, nil
+	g.routes.Handle("POST "+probePath, jsonHandler(g.handleProbe))
+	g.routes.Handle("POST "+fileSyncPath, jsonHandler(g.handleFileSync))
+	g.routes.Handle("POST /standing", jsonHandler(func(*http.Request, struct{}) (raftState, error) {
+		return raftState{g.identity.ID, g.member.Status().Leader, g.entries.Last()}, nil
 	}))
 }
 
 // serve passes on the entries from now on. The machine's mu is held.
 func (g *group) serve() {
 	g.machine.replica = g.Replica
-	_, applied, _ := readRoster(g.DB, g.card.Cluster) // It was read at the start, and written since.
-	c := &courier{replica: g.Replica, router: &g.router, index: applied.Index}
+	_, applied, _ := readMembership(g.DB, g.identity.Cluster) // It was read at the start, and written since.
+	c := &publisher{replica: g.Replica, router: &g.router, index: applied.Index}
 	g.router.seen.Store(applied.Index)
 	g.spawn(func() {
 		for {
 			select {
 			case <-g.ctx.Done():
 				return
-			case e := <-g.toCourier:
+			case e := <-g.toPublisher:
 				c.take(e)
-				g.errands.Store(int64(len(c.waiting)))
+				g.waitingJobs.Store(int64(len(c.waiting)))
 			}
 		}
 	})
 }
 
 func (g *group) begin() {
-	g.touched.Store(int64(time.Since(g.born)))
-	g.spawn(func() { g.steer(g.ctx) })
+	g.lastContact.Store(int64(time.Since(g.started)))
+	g.spawn(func() { g.runRoles(g.ctx) })
 }
 
 // applied is the machine's.
 func (g *group) applied(index uint64, e *entry) {
-	if e.roster != nil {
-		g.followRoster(e.roster)
+	if e.membership != nil {
+		g.syncPeers(e.membership)
 	}
 	if e.compare != nil {
-		g.addUp(index, e.compare)
+		g.startChecksum(index, e.compare)
 	}
 	if g.machine.replica != nil {
-		g.errand(errand{index: index, entry: e})
+		g.enqueue(publishJob{index: index, entry: e})
 	}
 }
 
 // afterEntry has the courier do something when it has passed on an entry.
-func (g *group) afterEntry(index uint64, do func()) { g.errand(errand{index: index, do: do}) }
+func (g *group) afterEntry(index uint64, do func()) { g.enqueue(publishJob{index: index, do: do}) }
 
-func (g *group) errand(e errand) {
+func (g *group) enqueue(e publishJob) {
 	select {
-	case g.toCourier <- e:
+	case g.toPublisher <- e:
 	case <-g.ctx.Done():
 	}
 }
 
 // enter adds to running, unless the group has ended.
 func (g *group) enter() bool {
-	g.entering.Lock()
-	defer g.entering.Unlock()
+	g.runningMu.Lock()
+	defer g.runningMu.Unlock()
 	if g.ctx.Err() != nil {
 		return false
 	}
@@ -287,7 +287,7 @@ func (g *group) fail(err error) {
 		case errors.Is(err, ErrBehind):
 			err = errors.Join(err, g.noteBehind())
 		case errors.Is(err, raft.ErrRolledBack):
-			err = unfit("this node has less than it has confirmed to the others: its folder is from an earlier time")
+			err = unusableFolder("this node has less than it has confirmed to the others: its folder is from an earlier time")
 		}
 		g.Fail(err)
 	}()
@@ -295,34 +295,34 @@ func (g *group) fail(err error) {
 
 // noteBehind makes the next start fetch a copy.
 func (g *group) noteBehind() error {
-	c := *g.card
+	c := *g.identity
 	for _, p := range *g.peers.Load() {
 		c.Fetch = append(c.Fetch, *p.addr.Load())
 	}
-	for _, m := range g.machine.roster.Load().Members {
+	for _, m := range g.machine.membership.Load().Members {
 		if m.ID != c.ID && g.peer(m.ID) == nil {
 			c.Fetch = append(c.Fetch, m.Addr)
 		}
 	}
-	_, applied, err := readRoster(g.DB, c.Cluster)
+	_, applied, err := readMembership(g.DB, c.Cluster)
 	c.After = max(applied.Index+1, g.entries.LastTrimmed().Index)
-	return errors.Join(err, g.Folders.writeCard(&c))
+	return errors.Join(err, g.Folders.writeIdentity(&c))
 }
 
 func (g *group) stop() error {
 	g.router.refuse(true)
-	g.entering.Lock()
+	g.runningMu.Lock()
 	g.cancel()
-	g.entering.Unlock()
+	g.runningMu.Unlock()
 	g.member.Stop()
 	err := g.server.Close()
 	g.running.Wait()
-	g.link.close()
+	g.transport.close()
 	return errors.Join(err, g.DB.Sync(), g.logStore.Close())
 }
 
-// awayFor is how long a purge waits for other nodes to get the entries that it would drop.
-const awayFor = 10 * time.Second
+// purgeWait is how long a purge waits for other nodes to get the entries that it would drop.
+const purgeWait = 10 * time.Second
 
 // PurgeLog removes the entries that are applied now from the files of the log, because they have what was deleted since.
 // If another node still needs them it fails, unless it must not: then that node has to fetch a copy.
@@ -332,13 +332,13 @@ func (n *Node) PurgeLog(ctx context.Context, must bool) error {
 		return nil
 	}
 	through := g.member.Status().Applied.Index
-	for end := time.Now().Add(awayFor); g.appliedByAll() < through && time.Now().Before(end) && sleep(ctx, pulseEvery); {
+	for end := time.Now().Add(purgeWait); g.appliedByAll() < through && time.Now().Before(end) && sleep(ctx, heartbeatInterval); {
 	}
 	if g.appliedByAll() < through && !must {
 		return errors.New("the cluster's log is kept for a node that is away, until the next regular purge")
 	}
 	for g.member.Trim(through); g.entries.LastTrimmed().Index < through; {
-		if !sleep(ctx, pollEvery) {
+		if !sleep(ctx, pollInterval) {
 			return ctx.Err()
 		}
 	}

@@ -34,7 +34,7 @@ type invitation struct {
 
 const (
 	invitationPrefix = "kith-invitation-"
-	invitationLife   = time.Hour
+	invitationTTL    = time.Hour
 	secretBytes      = 16
 
 	joinPath     = "/join"
@@ -59,21 +59,21 @@ func parseInvitation(text string) (i invitation, err error) {
 // Invite returns an invitation for one node. A single server first becomes a cluster of one, which listens at an address
 // if its settings have none.
 func (n *Node) Invite(listen string) (string, error) {
-	if err := n.found(listen, nil, 0); err != nil {
+	if err := n.bootstrap(listen, nil, 0); err != nil {
 		return "", err
 	}
 	g := n.group.Load()
-	i := invitation{g.link.pin, random(secretBytes), g.link.addr}
+	i := invitation{g.transport.pin, random(secretBytes), g.transport.addr}
 	hash := sha256.Sum256(i.secret)
-	_, err := n.asks.invite(invited{Hash: hash[:], Until: n.Now().Add(invitationLife).UTC()})
+	_, err := n.rpcs.invite(invitationRecord{Hash: hash[:], Until: n.Now().Add(invitationTTL).UTC()})
 	return i.String(), err
 }
 
-// found makes a single server a cluster of one. Commits go on meanwhile. Those that are not in the log yet are in every
+// bootstrap makes a single server a cluster of one. Commits go on meanwhile. Those that are not in the log yet are in every
 // copy of the store, because nobody can join before the host has changed over.
-func (n *Node) found(listen string, key []byte, replaces uint64) (err error) {
-	n.founding.Lock()
-	defer n.founding.Unlock()
+func (n *Node) bootstrap(listen string, key []byte, replaces uint64) (err error) {
+	n.bootstrapMu.Lock()
+	defer n.bootstrapMu.Unlock()
 	switch listen = cmp.Or(n.Settings.Listen, listen); {
 	case n.Clustered():
 		return nil
@@ -90,9 +90,9 @@ func (n *Node) found(listen string, key []byte, replaces uint64) (err error) {
 			return err
 		}
 	}
-	c := &card{ID: newID(), Cluster: n.DB.Incarnation(), Key: key, Listen: listen}
+	c := &identity{ID: newID(), Cluster: n.DB.Incarnation(), Key: key, Listen: listen}
 	g, err := n.startGroup(c, func(addr string) error {
-		return foundIn(n.DB, member{ID: c.ID, Name: n.Settings.name(), Addr: addr}, replaces)
+		return bootstrapStore(n.DB, member{ID: c.ID, Name: n.Settings.name(), Addr: addr}, replaces)
 	})
 	if err != nil {
 		return err
@@ -101,19 +101,19 @@ func (n *Node) found(listen string, key []byte, replaces uint64) (err error) {
 	g.serve()
 	g.machine.mu.Unlock()
 	g.begin()
-	n.Log.Info("this server is now the first node of a cluster", "node", n.Settings.name(), "address", g.link.addr)
+	n.Log.Info("this server is now the first node of a cluster", "node", n.Settings.name(), "address", g.transport.addr)
 	return nil
 }
 
-// foundIn makes a store the first snapshot of a group of one.
-func foundIn(db *storage.DB, first member, replaces uint64) error {
+// bootstrapStore makes a store the first snapshot of a group of one.
+func bootstrapStore(db *storage.DB, first member, replaces uint64) error {
 	first.Voter = true
-	r := &roster{Cluster: db.Incarnation(), Replaces: replaces, Contract: entity.Contract, Members: []member{first}}
-	return db.Commit([]entity.Write{entity.ClusterRow(rosterRow, r.text()), placeRow(raft.First)})
+	r := &membership{Cluster: db.Incarnation(), Replaces: replaces, Contract: entity.Contract, Members: []member{first}}
+	return db.Commit([]entity.Write{entity.ClusterRow(membershipRow, r.text()), appliedWrite(raft.First)})
 }
 
-// An application is the request of a node that wants to join.
-type application struct {
+// An joinRequest is the request of a node that wants to join.
+type joinRequest struct {
 	ID       uint64
 	Name     string
 	Addr     string
@@ -122,28 +122,28 @@ type application struct {
 	HasKey   bool   // set by the member that gets it
 }
 
-// An admission is what a new member needs beside the store.
-type admission struct {
+// An joinResponse is what a new member needs beside the store.
+type joinResponse struct {
 	Cluster uint64
 	Key     []byte
 	Addrs   []string
 	Files   map[string][]byte // by their paths in the data folder
 }
 
-// welcome answers an application.
-func (g *group) welcome(r *http.Request, a application) (admission, error) {
-	if a.HasKey = g.link.isMember(r.TLS); !a.HasKey {
+// handleJoin answers an application.
+func (g *group) handleJoin(r *http.Request, a joinRequest) (joinResponse, error) {
+	if a.HasKey = g.transport.isMember(r.TLS); !a.HasKey {
 		select {
-		case g.porch.applying <- struct{}{}:
-			defer func() { <-g.porch.applying }()
+		case g.listener.joins <- struct{}{}:
+			defer func() { <-g.listener.joins }()
 		default:
-			return admission{}, entity.Errorf(entity.Overloaded, "too many nodes ask to join just now")
+			return joinResponse{}, entity.Errorf(entity.Overloaded, "too many nodes ask to join just now")
 		}
 	}
-	if _, err := g.asks.admit(a); err != nil {
-		return admission{}, err
+	if _, err := g.rpcs.admit(a); err != nil {
+		return joinResponse{}, err
 	}
-	given := admission{Cluster: g.card.Cluster, Key: g.card.Key, Addrs: []string{g.link.addr}, Files: map[string][]byte{}}
+	given := joinResponse{Cluster: g.identity.Cluster, Key: g.identity.Key, Addrs: []string{g.transport.addr}, Files: map[string][]byte{}}
 	for _, p := range *g.peers.Load() {
 		if p.id != a.ID {
 			given.Addrs = append(given.Addrs, *p.addr.Load())
@@ -167,18 +167,18 @@ func (g *group) welcome(r *http.Request, a application) (admission, error) {
 // Prepare is called before the store is opened. It lets an empty folder join its cluster, and fetches a copy of the
 // store if the node needs one. It waits for the other nodes until ctx ends.
 func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error {
-	c, err := f.readCard()
+	c, err := f.readIdentity()
 	hasStore, storeErr := storage.IsStore(f.Store)
-	switch err = errors.Join(err, storeErr, c.fits(s, f)); {
+	switch err = errors.Join(err, storeErr, c.checkSettings(s, f)); {
 	case err != nil:
 		return err
 	case c != nil && c.Cluster != 0:
 	case c != nil && c.Recovered && hasStore:
 		return nil
-	case hasStore && len(s.Join) > 0 && !s.founds():
+	case hasStore && len(s.Join) > 0 && !s.isFounder():
 		return fmt.Errorf("%s has a store that belongs to no cluster, and joining would replace it. Use an empty data folder; "+
 			"or, to found a cluster with this store, set cluster.founder = %q", f.Data, s.name())
-	case hasStore, len(s.Join) == 0 && (s.Listen == "" && c == nil || s.founds()): // With a card, it has tried to join.
+	case hasStore, len(s.Join) == 0 && (s.Listen == "" && c == nil || s.isFounder()): // With a card, it has tried to join.
 		return nil
 	case len(s.Join) == 0:
 		return fmt.Errorf("%s has no store, and this node would serve an empty one. To join a cluster, set cluster.join to an invitation "+
@@ -192,17 +192,17 @@ func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error
 		return fetchCopy(ctx, f, c, log)
 	}
 	if !hasStore {
-		return unfit(f.Store + " is missing")
+		return unusableFolder(f.Store + " is missing")
 	}
 	return nil
 }
 
-// fits refuses a folder whose cluster is not the one of the invitation or the secret in the settings.
-func (c *card) fits(s Settings, f Folders) error {
+// checkSettings refuses a folder whose cluster is not the one of the invitation or the secret in the settings.
+func (c *identity) checkSettings(s Settings, f Folders) error {
 	if c == nil || c.Key == nil || len(s.Join) == 0 && s.SecretFile == "" {
 		return nil
 	}
-	meant, _, _, err := linkToJoin(s)
+	meant, _, _, err := joinTransport(s)
 	if err == nil && meant.pin != pinOf(ed25519.NewKeyFromSeed(c.Key)) {
 		return fmt.Errorf("%s belongs to another cluster than cluster.join or cluster.secret_file does. Start this node on its own data folder, "+
 			"or on a new one; if the folder is the right one, correct or remove these settings", f.Data)
@@ -210,19 +210,19 @@ func (c *card) fits(s Settings, f Folders) error {
 	return err
 }
 
-// foundAfter is for how long a founder with an empty folder looks for a cluster that it has belonged to.
-const foundAfter = 3 * time.Second
+// bootstrapDelay is for how long a founder with an empty folder looks for a cluster that it has belonged to.
+const bootstrapDelay = 3 * time.Second
 
 // join returns the card of a new member, or nil if this node is to found the cluster.
-func join(ctx context.Context, s Settings, f Folders, c *card, log *slog.Logger) (*card, error) {
-	l, addrs, secret, err := linkToJoin(s)
+func join(ctx context.Context, s Settings, f Folders, c *identity, log *slog.Logger) (*identity, error) {
+	l, addrs, secret, err := joinTransport(s)
 	if err != nil {
 		return nil, err
 	}
 	defer l.close()
 	if c == nil { // It is written first, so that an interrupted join goes on as the same member.
-		c = &card{ID: newID()}
-		err = f.writeCard(c)
+		c = &identity{ID: newID()}
+		err = f.writeIdentity(c)
 	}
 	if err == nil {
 		c.Listen, err = freeAddress(s.Listen)
@@ -230,8 +230,8 @@ func join(ctx context.Context, s Settings, f Folders, c *card, log *slog.Logger)
 	if err != nil {
 		return nil, err
 	}
-	a := application{ID: c.ID, Name: s.name(), Addr: cmp.Or(s.Advertise, c.Listen), Contract: entity.Contract, Secret: secret}
-	given, err := apply(ctx, l, addrs, a, s.founds(), log)
+	a := joinRequest{ID: c.ID, Name: s.name(), Addr: cmp.Or(s.Advertise, c.Listen), Contract: entity.Contract, Secret: secret}
+	given, err := requestJoin(ctx, l, addrs, a, s.isFounder(), log)
 	if err != nil {
 		return nil, err
 	}
@@ -252,7 +252,7 @@ func join(ctx context.Context, s Settings, f Folders, c *card, log *slog.Logger)
 		return nil, err
 	}
 	c.Cluster, c.Key, c.Fetch = given.Cluster, given.Key, given.Addrs
-	if err := errors.Join(db.Close(), f.writeCard(c)); err != nil {
+	if err := errors.Join(db.Close(), f.writeIdentity(c)); err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -270,48 +270,48 @@ func freeAddress(addr string) (string, error) {
 	return addr, l.Close()
 }
 
-func linkToJoin(s Settings) (l *link, addrs []string, secret []byte, err error) {
+func joinTransport(s Settings) (l *transport, addrs []string, secret []byte, err error) {
 	if slices.ContainsFunc(s.Join, isInvitation) {
 		i, err := parseInvitation(s.Join[0])
-		return pinnedLink(i.pin), []string{i.addr}, i.secret, err
+		return pinnedTransport(i.pin), []string{i.addr}, i.secret, err
 	}
 	key, err := newKey(s.SecretFile)
 	if err == nil {
-		l, err = newLink(key)
+		l, err = newTransport(key)
 	}
 	return l, s.Join, nil, err
 }
 
-// namesakeFor is how long a node tries to take the place of one with its name, which may have been stopped just now.
-const namesakeFor = 2 * awayAfter
+// nameConflictTimeout is how long a node tries to take the place of one with its name, which may have been stopped just now.
+const nameConflictTimeout = 2 * downTimeout
 
-// apply asks until a node admits or refuses it. It returns neither an admission nor an error if a founder finds nobody.
-func apply(ctx context.Context, l *link, addrs []string, a application, founds bool, log *slog.Logger) (*admission, error) {
+// requestJoin asks until a node admits or refuses it. It returns neither an admission nor an error if a founder finds nobody.
+func requestJoin(ctx context.Context, l *transport, addrs []string, a joinRequest, founds bool, log *slog.Logger) (*joinResponse, error) {
 	for began, said := time.Now(), false; ; said = true {
 		var last error
 		for _, addr := range addrs {
-			given := &admission{}
-			asking, cancel := context.WithTimeout(ctx, askFor)
-			last = l.ask(asking, address{addr: addr}, joinPath, a, given)
+			given := &joinResponse{}
+			asking, cancel := context.WithTimeout(ctx, rpcTimeout)
+			last = l.call(asking, address{addr: addr}, joinPath, a, given)
 			cancel()
 			if last == nil {
 				return given, nil
 			}
 			switch code := entity.Public(last).Code; {
-			case errors.Is(last, errStranger), statusOf(last) != 0 && !code.Temporary() && code != entity.Unknown,
-				code == entity.Exhausted && time.Since(began) > namesakeFor:
+			case errors.Is(last, errWrongKey), statusOf(last) != 0 && !code.Temporary() && code != entity.Unknown,
+				code == entity.Exhausted && time.Since(began) > nameConflictTimeout:
 				return nil, fmt.Errorf("join the cluster at %s: %w", addr, last)
 			case statusOf(last) != 0:
 				founds = false
 			}
 		}
-		if founds && time.Since(began) >= foundAfter {
+		if founds && time.Since(began) >= bootstrapDelay {
 			return nil, nil
 		}
 		if !said {
 			log.Info("waiting for a node of the cluster to let this one join", "addresses", addrs, "error", last)
 		}
-		if !sleep(ctx, pulseEvery) {
+		if !sleep(ctx, heartbeatInterval) {
 			return nil, fmt.Errorf("join the cluster: %w", last)
 		}
 	}

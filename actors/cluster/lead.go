@@ -13,8 +13,8 @@ import (
 	"kith/actors/host"
 )
 
-// steer leads or follows, as Raft says, until ctx ends.
-func (g *group) steer(ctx context.Context) {
+// runRoles leads or follows, as Raft says, until ctx ends.
+func (g *group) runRoles(ctx context.Context) {
 	part := func() raft.Status {
 		s := g.member.Status()
 		s.Applied = raft.EntryID{}
@@ -32,7 +32,7 @@ func (g *group) steer(ctx context.Context) {
 		switch {
 		case s.Leading:
 			played.Go(func() { g.lead(playing, s.Term) })
-		case s.Leader != 0 && s.Leader != g.card.ID:
+		case s.Leader != 0 && s.Leader != g.identity.ID:
 			played.Go(func() { g.follow(playing, s) })
 		}
 		for ctx.Err() == nil && part() == s {
@@ -49,15 +49,15 @@ func (g *group) steer(ctx context.Context) {
 // A term is the time in which this node leads.
 type term struct {
 	*group
-	number    uint64
-	ctx       context.Context
-	reception *reception
+	number   uint64
+	ctx      context.Context
+	proposer *proposer
 }
 
 // lead runs the entities until ctx ends.
 func (g *group) lead(ctx context.Context, number uint64) {
-	r := &reception{registry: g.Registry, propose: func(e *entry) error { return g.propose(number, e) }, signal: g.signal, signOuts: &g.machine.signOuts}
-	t, runner := &term{group: g, number: number, ctx: ctx, reception: r}, g.alone.Load()
+	r := &proposer{registry: g.Registry, propose: func(e *entry) error { return g.propose(number, e) }, signal: g.signal, signOuts: &g.machine.signOuts}
+	t, runner := &term{group: g, number: number, ctx: ctx, proposer: r}, g.standalone.Load()
 	if runner != nil {
 		runner.Replicate(r)
 	} else {
@@ -72,8 +72,8 @@ func (g *group) lead(ctx context.Context, number uint64) {
 	g.host.Store(runner)
 	g.term.Store(t)
 	g.attach(ctx, g.member.Status().Applied.Index, r)
-	g.alone.Store(nil)
-	t.govern()
+	g.standalone.Store(nil)
+	t.manageMembers()
 	g.router.detach()
 	g.term.Store(nil)
 	g.host.Store(nil)
@@ -88,7 +88,7 @@ func (n *Node) commitFailed(err error) {
 }
 
 // attach gives the router a line, when the courier has passed on an entry. The last leader's last signals may be lost.
-func (g *group) attach(ctx context.Context, index uint64, l line) {
+func (g *group) attach(ctx context.Context, index uint64, l leaderConn) {
 	g.afterEntry(index, func() {
 		g.router.attach(l, func() bool { return ctx.Err() != nil })
 		g.Sessions.SignalsLost()
@@ -119,16 +119,16 @@ func (g *group) readCalls(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancel(t.ctx)
 	defer cancel()
 	defer context.AfterFunc(g.sender(r).ctx, cancel)()
-	in := t.reception.takeOver(router, cancel)
+	in := t.proposer.takeOver(router, cancel)
 	for in == nil && r.Context().Err() == nil && sleep(ctx, time.Millisecond) {
-		in = t.reception.takeOver(router, cancel)
+		in = t.proposer.takeOver(router, cancel)
 	}
 	if in == nil {
 		refuse(w, http.StatusMisdirectedRequest, errNotLeading)
 		return
 	}
-	readStream(ctx, w, g.member.Status().Applied.Index, 0, func(frame []byte) error { return t.reception.order(in, router, frame) })
-	t.reception.leave(in)
+	readStream(ctx, w, g.member.Status().Applied.Index, 0, func(frame []byte) error { return t.proposer.submitFrame(in, router, frame) })
+	t.proposer.leave(in)
 }
 
 // follow keeps a line to the leader until ctx ends.
@@ -137,29 +137,29 @@ func (g *group) follow(ctx context.Context, s raft.Status) {
 		if p := g.peer(s.Leader); p != nil {
 			g.sendCalls(ctx, p, s.Term)
 		}
-		sleep(ctx, pollEvery) // A new leader needs a moment to begin.
+		sleep(ctx, pollInterval) // A new leader needs a moment to begin.
 	}
 }
 
-// A remote is the line to a leader on another node.
-type remote struct{ *outlet[ticketed] }
+// A remoteLeader is the line to a leader on another node.
+type remoteLeader struct{ *sendQueue[callFrame] }
 
-func (r remote) send(call *entity.Call, t host.CallID, seen uint64) {
-	r.add(ticketed{call, t.Number, seen}, 1)
+func (r remoteLeader) send(call *entity.Call, t host.CallID, seen uint64) {
+	r.add(callFrame{call, t.Number, seen}, 1)
 }
 
 func (g *group) sendCalls(ctx context.Context, leader *peer, term uint64) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer g.router.detach()
 	defer cancel()
-	conn, header, err := g.link.openStream(ctx, leader.address(), fmt.Sprintf("/calls?term=%d&router=%d", term, g.router.id), awayAfter)
+	conn, header, err := g.transport.openStream(ctx, leader.address(), fmt.Sprintf("/calls?term=%d&router=%d", term, g.router.id), downTimeout)
 	if err != nil {
-		return // If it lasts, checkTouch notices.
+		return // If it lasts, checkLeaderContact notices.
 	}
-	l := remote{newOutlet[ticketed](maxOrders)}
+	l := remoteLeader{newSendQueue[callFrame](maxPendingCalls)}
 	l.reset(true)
 	g.attach(ctx, numberIn(header.Get(indexField)), l)
-	_ = l.writeTo(ctx, conn, func(b []byte, all []ticketed) (_ []byte, err error) { // It begins again.
+	_ = l.writeTo(ctx, conn, func(b []byte, all []callFrame) (_ []byte, err error) { // It begins again.
 		for i := 0; i < len(all) && err == nil; i++ {
 			b, err = appendFrame(b, all[i].appendTo)
 		}

@@ -28,25 +28,25 @@ import (
 // All members have the same key, and accept only that one. There is no authority, no name and no date in it: a node
 // with a wrong clock or a new address still gets in, and whoever is a member has the whole store anyway.
 
-// A link is how a node makes requests to others.
-type link struct {
+// A transport is how a node makes requests to others.
+type transport struct {
 	cluster, id uint64 // 0 before it has joined
 	addr        string // at which the others reach it
 	pin         [sha256.Size]byte
 	own         []tls.Certificate // empty: it only has an invitation
 
-	asks, streams *http.Client
+	rpcs, streams *http.Client
 }
 
 const (
-	// connectFor bounds connecting, the handshake, and the wait for the first line of a stream.
-	connectFor = 3 * time.Second
-	// stallFor is how long the bytes of a stream may wait for the other machine. Then the stream ends, and begins again.
-	stallFor = 3 * time.Second
+	// connectTimeout bounds connecting, the handshake, and the wait for the first line of a stream.
+	connectTimeout = 3 * time.Second
+	// stallTimeout is how long the bytes of a stream may wait for the other machine. Then the stream ends, and begins again.
+	stallTimeout = 3 * time.Second
 	// maxFrameBytes bounds a message in a stream. An entry has at most a group's rows, and its events.
 	maxFrameBytes = 256 << 20
-	// maxAskBytes bounds a question or an answer in JSON.
-	maxAskBytes = 64 << 20
+	// maxRPCBytes bounds a question or an answer in JSON.
+	maxRPCBytes = 64 << 20
 )
 
 // The headers of a request between members.
@@ -55,54 +55,54 @@ const (
 	indexField                                  = "Kith-Index"
 )
 
-var errStranger = errors.New("it has another key: it belongs to another cluster, or has another cluster.secret_file")
+var errWrongKey = errors.New("it has another key: it belongs to another cluster, or has another cluster.secret_file")
 
-// newLink returns a link with the cluster's key.
-func newLink(seed []byte) (*link, error) {
+// newTransport returns a link with the cluster's key.
+func newTransport(seed []byte) (*transport, error) {
 	key := ed25519.NewKeyFromSeed(seed)
 	template := &x509.Certificate{}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, fmt.Errorf("make the cluster's certificate: %w", err)
 	}
-	return pinnedLink(pinOf(key), tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}), nil
+	return pinnedTransport(pinOf(key), tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}), nil
 }
 
 func pinOf(key ed25519.PrivateKey) [sha256.Size]byte {
 	return sha256.Sum256(key.Public().(ed25519.PublicKey))
 }
 
-// pinnedLink returns a link to whoever has the key with a hash.
-func pinnedLink(pin [sha256.Size]byte, own ...tls.Certificate) *link {
-	l := &link{pin: pin, own: own}
+// pinnedTransport returns a link to whoever has the key with a hash.
+func pinnedTransport(pin [sha256.Size]byte, own ...tls.Certificate) *transport {
+	l := &transport{pin: pin, own: own}
 	client := func(dialer *net.Dialer) *http.Client {
-		dialer.Timeout, dialer.KeepAliveConfig = connectFor, net.KeepAliveConfig{Enable: true, Idle: stallFor, Interval: time.Second, Count: 5}
+		dialer.Timeout, dialer.KeepAliveConfig = connectTimeout, net.KeepAliveConfig{Enable: true, Idle: stallTimeout, Interval: time.Second, Count: 5}
 		return &http.Client{Transport: &http.Transport{
-			DialContext: dialer.DialContext, TLSHandshakeTimeout: connectFor, IdleConnTimeout: time.Minute, DisableCompression: true, MaxIdleConnsPerHost: 8,
+			DialContext: dialer.DialContext, TLSHandshakeTimeout: connectTimeout, IdleConnTimeout: time.Minute, DisableCompression: true, MaxIdleConnsPerHost: 8,
 			TLSClientConfig: &tls.Config{
 				MinVersion: tls.VersionTLS13, Certificates: own,
 				InsecureSkipVerify: true, // The key is checked instead of a name.
 				VerifyConnection: func(s tls.ConnectionState) error {
 					if !l.isMember(&s) {
-						return errStranger
+						return errWrongKey
 					}
 					return nil
 				},
 			},
 		}}
 	}
-	l.asks, l.streams = client(&net.Dialer{}), client(&net.Dialer{Control: boundStalls})
+	l.rpcs, l.streams = client(&net.Dialer{}), client(&net.Dialer{Control: setStallTimeout})
 	return l
 }
 
-func boundStalls(_, _ string, c syscall.RawConn) error {
+func setStallTimeout(_, _ string, c syscall.RawConn) error {
 	return c.Control(func(fd uintptr) {
-		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(stallFor.Milliseconds())) // Then it takes longer.
+		_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(stallTimeout.Milliseconds())) // Then it takes longer.
 	})
 }
 
 // isMember reports whether the other side of a connection has proved that it has the key.
-func (l *link) isMember(s *tls.ConnectionState) bool {
+func (l *transport) isMember(s *tls.ConnectionState) bool {
 	if s == nil || len(s.PeerCertificates) == 0 {
 		return false
 	}
@@ -110,8 +110,8 @@ func (l *link) isMember(s *tls.ConnectionState) bool {
 	return ok && sha256.Sum256(key) == l.pin
 }
 
-func (l *link) close() {
-	l.asks.CloseIdleConnections()
+func (l *transport) close() {
+	l.rpcs.CloseIdleConnections()
 	l.streams.CloseIdleConnections()
 }
 
@@ -121,24 +121,24 @@ type address struct {
 	addr string
 }
 
-// refusedBy is the error with which another node has answered.
-type refusedBy struct {
+// remoteError is the error with which another node has answered.
+type remoteError struct {
 	status int
 	why    entity.Error
 }
 
-func (r *refusedBy) Error() string { return r.why.Msg }
-func (r *refusedBy) Unwrap() error { return &r.why }
+func (r *remoteError) Error() string { return r.why.Msg }
+func (r *remoteError) Unwrap() error { return &r.why }
 
 func statusOf(err error) int {
-	if r, ok := errors.AsType[*refusedBy](err); ok {
+	if r, ok := errors.AsType[*remoteError](err); ok {
 		return r.status
 	}
 	return 0
 }
 
 // request returns the response if it is no refusal. The caller closes its body.
-func (l *link) request(ctx context.Context, to address, method, path string, body io.Reader) (*http.Response, error) {
+func (l *transport) request(ctx context.Context, to address, method, path string, body io.Reader) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "https://"+to.addr+path, body)
 	if err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func (l *link) request(ctx context.Context, to address, method, path string, bod
 		req.Header.Set(field, strconv.FormatUint(number, 10))
 	}
 	req.Header.Set(addrField, l.addr)
-	client := l.asks
+	client := l.rpcs
 	if method == streamMethod {
 		client, req.Header["Connection"], req.Header["Upgrade"] = l.streams, []string{"Upgrade"}, []string{streamProtocol}
 	}
@@ -159,13 +159,13 @@ func (l *link) request(ctx context.Context, to address, method, path string, bod
 		return resp, nil
 	}
 	defer resp.Body.Close() //nolint:errcheck // It was only read.
-	refused := &refusedBy{status: resp.StatusCode, why: entity.Error{Code: entity.Overloaded, Msg: "the other node answers " + resp.Status}}
-	_ = json.NewDecoder(io.LimitReader(resp.Body, maxAskBytes)).Decode(&refused.why) // Then it has the status.
+	refused := &remoteError{status: resp.StatusCode, why: entity.Error{Code: entity.Overloaded, Msg: "the other node answers " + resp.Status}}
+	_ = json.NewDecoder(io.LimitReader(resp.Body, maxRPCBytes)).Decode(&refused.why) // Then it has the status.
 	return nil, refused
 }
 
-// ask sends a question in JSON, and decodes the answer.
-func (l *link) ask(ctx context.Context, to address, path string, question, answer any) error {
+// call sends a question in JSON, and decodes the answer.
+func (l *transport) call(ctx context.Context, to address, path string, question, answer any) error {
 	text, err := json.Marshal(question)
 	if err != nil {
 		return err
@@ -174,7 +174,7 @@ func (l *link) ask(ctx context.Context, to address, path string, question, answe
 	if err != nil {
 		return err
 	}
-	return errors.Join(json.NewDecoder(io.LimitReader(resp.Body, maxAskBytes)).Decode(answer), resp.Body.Close())
+	return errors.Join(json.NewDecoder(io.LimitReader(resp.Body, maxRPCBytes)).Decode(answer), resp.Body.Close())
 }
 
 // refuse answers a request with an error.
@@ -187,11 +187,11 @@ func refuse(w http.ResponseWriter, status int, err error) {
 	_ = json.NewEncoder(w).Encode(why) // The other side notices.
 }
 
-// answering returns the handler for a question in JSON.
-func answering[Question, Answer any](answer func(*http.Request, Question) (Answer, error)) http.HandlerFunc {
+// jsonHandler returns the handler for a question in JSON.
+func jsonHandler[Req, Resp any](answer func(*http.Request, Req) (Resp, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		var q Question
-		if err := json.NewDecoder(io.LimitReader(r.Body, maxAskBytes)).Decode(&q); err != nil {
+		var q Req
+		if err := json.NewDecoder(io.LimitReader(r.Body, maxRPCBytes)).Decode(&q); err != nil {
 			refuse(w, http.StatusBadRequest, entity.Errorf(entity.Invalid, "the question of the other node cannot be read"))
 			return
 		}
@@ -210,8 +210,8 @@ func answering[Question, Answer any](answer func(*http.Request, Question) (Answe
 const streamMethod, streamProtocol = "PATCH", "kith/1"
 
 // openStream returns a stream, which ends with ctx, and the headers of the response.
-func (l *link) openStream(ctx context.Context, to address, path string, patience time.Duration) (io.ReadWriteCloser, http.Header, error) {
-	opening, cancel := context.WithTimeout(ctx, patience)
+func (l *transport) openStream(ctx context.Context, to address, path string, timeout time.Duration) (io.ReadWriteCloser, http.Header, error) {
+	opening, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	resp, err := l.request(opening, to, streamMethod, path, nil)
 	if err != nil {

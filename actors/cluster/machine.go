@@ -11,12 +11,12 @@ import (
 	"kith/storage"
 )
 
-// A machine is the store as Raft sees it.
-type machine struct {
-	db       *storage.DB
-	router   uint64 // of this node
-	roster   atomic.Pointer[roster]
-	signOuts signOuts
+// A stateMachine is the store as Raft sees it.
+type stateMachine struct {
+	db         *storage.DB
+	router     uint64 // of this node
+	membership atomic.Pointer[membership]
+	signOuts   signOutLog
 	// applied gets each entry when its rows can be read, before the next one is applied.
 	applied func(index uint64, e *entry)
 
@@ -25,7 +25,7 @@ type machine struct {
 }
 
 // Apply implements raft.StateMachine.
-func (m *machine) Apply(from raft.Entry) (err error) {
+func (m *stateMachine) Apply(from raft.Entry) (err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	e, own := from.Local.(*entry)
@@ -39,50 +39,50 @@ func (m *machine) Apply(from raft.Entry) (err error) {
 		}
 	}
 	if m.replica != nil {
-		m.replica.BeforeApply(&e.bulletin)
-		m.signOuts.note(from.Index, &e.bulletin)
+		m.replica.BeforeApply(&e.results)
+		m.signOuts.record(from.Index, &e.results)
 	}
-	writes := append(e.writes[:len(e.writes):len(e.writes)], placeRow(from.EntryID))
-	if e.roster != nil {
-		writes = append(writes, entity.ClusterRow(rosterRow, e.roster.text()))
+	writes := append(e.writes[:len(e.writes):len(e.writes)], appliedWrite(from.EntryID))
+	if e.membership != nil {
+		writes = append(writes, entity.ClusterRow(membershipRow, e.membership.text()))
 	}
 	if err := m.db.Apply(writes); err != nil {
 		return err
 	}
-	if e.writes = nil; e.roster != nil {
-		m.roster.Store(e.roster)
+	if e.writes = nil; e.membership != nil {
+		m.membership.Store(e.membership)
 	}
 	m.applied(from.Index, e)
 	return nil
 }
 
 // Sync implements raft.StateMachine.
-func (m *machine) Sync() error { return m.db.Sync() }
+func (m *stateMachine) Sync() error { return m.db.Sync() }
 
-// A courier passes on entries and signals, each when those before it have been. One goroutine uses it.
-type courier struct {
+// A publisher passes on entries and signals, each when those before it have been. One goroutine uses it.
+type publisher struct {
 	replica *host.Replica
 	router  *router
-	index   uint64   // the last entry that it has passed on
-	waiting []errand // in the order in which they came
+	index   uint64       // the last entry that it has passed on
+	waiting []publishJob // in the order in which they came
 }
 
-// An errand is an entry, or something that has to wait for one.
-type errand struct {
+// An publishJob is an entry, or something that has to wait for one.
+type publishJob struct {
 	index uint64
 	entry *entry
 	do    func()
 }
 
-// maxErrands bounds what waits for an entry that this node does not have yet. Beyond it signals are dropped.
-const maxErrands = 16 << 10
+// maxPublishJobs bounds what waits for an entry that this node does not have yet. Beyond it signals are dropped.
+const maxPublishJobs = 16 << 10
 
-func (c *courier) take(e errand) {
+func (c *publisher) take(e publishJob) {
 	if e.entry == nil {
 		c.waiting = append(c.waiting, e)
 	} else {
 		c.router.claim(e.entry)
-		c.replica.Publish(&e.entry.bulletin)
+		c.replica.Publish(&e.entry.results)
 		c.index = e.index
 		c.router.seen.Store(e.index)
 	}

@@ -49,23 +49,23 @@ type Node struct {
 	Log      *slog.Logger
 	Registry *entity.Registry
 
-	clock  host.Clock // of its machine
-	routes *http.ServeMux
-	alone  atomic.Pointer[host.Host] // nil: commands go through the group
-	host   atomic.Pointer[host.Host] // nil: another node leads
-	group  atomic.Pointer[group]     // nil: it is a single server
-	begun  atomic.Bool
+	clock      host.Clock // of its machine
+	routes     *http.ServeMux
+	standalone atomic.Pointer[host.Host] // nil: commands go through the group
+	host       atomic.Pointer[host.Host] // nil: another node leads
+	group      atomic.Pointer[group]     // nil: it is a single server
+	begun      atomic.Bool
 
-	founding sync.Mutex // held to found a group, and to stop
-	leaving  atomic.Bool
+	bootstrapMu sync.Mutex // held to found a group, and to stop
+	leaving     atomic.Bool
 
-	asks leaderAsks
+	rpcs leaderRPCs
 }
 
 // New returns a Node that does nothing yet.
 func New(cfg Config, registry *entity.Registry, log *slog.Logger) *Node {
 	n := &Node{Config: cfg, Registry: registry, Log: log, routes: http.NewServeMux()}
-	n.asks.register(n)
+	n.rpcs.register(n)
 	return n
 }
 
@@ -81,7 +81,7 @@ func (n *Node) Open(cfg host.Config) (err error) {
 		cfg.Clock = host.SystemClock()
 	}
 	n.clock = cfg.Clock
-	c, err := n.ownCard()
+	c, err := n.ownIdentity()
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func (n *Node) Open(cfg host.Config) (err error) {
 		n.Reader.Stop()
 		return err
 	}
-	n.alone.Store(h)
+	n.standalone.Store(h)
 	n.host.Store(h)
 	return nil
 }
@@ -116,11 +116,11 @@ func (n *Node) Begin() error {
 		g.begin()
 		return nil
 	}
-	switch c, err := n.Folders.readCard(); {
+	switch c, err := n.Folders.readIdentity(); {
 	case c != nil && c.Recovered:
-		return n.found(c.Listen, c.Key, c.Replaces)
-	case err == nil && n.Settings.founds():
-		return n.found("", nil, 0)
+		return n.bootstrap(c.Listen, c.Key, c.Replaces)
+	case err == nil && n.Settings.isFounder():
+		return n.bootstrap("", nil, 0)
 	default:
 		return err
 	}
@@ -141,19 +141,19 @@ func (n *Node) SharedKey(purpose string) []byte {
 	if g == nil {
 		return nil
 	}
-	key := sha256.Sum256(append([]byte(purpose+"\x00"), g.card.Key...))
+	key := sha256.Sum256(append([]byte(purpose+"\x00"), g.identity.Key...))
 	return key[:]
 }
 
 // Submit runs a call, and calls done with its result once that is durable. done must not block. A query sees everything
 // that any node has acknowledged before.
 func (n *Node) Submit(call *entity.Call, done func(entity.Result)) {
-	if n.alone.Load() != nil || !call.Method.ReadOnly() {
+	if n.standalone.Load() != nil || !call.Method.ReadOnly() {
 		n.SubmitLocal(call, done)
 		return
 	}
 	done = n.group.Load().guard(call, done)
-	n.confirm(func(refused *entity.Error) {
+	n.readIndex(func(refused *entity.Error) {
 		if refused != nil {
 			done(entity.Result{Err: refused})
 		} else {
@@ -164,14 +164,14 @@ func (n *Node) Submit(call *entity.Call, done func(entity.Result)) {
 
 // SubmitLocal is Submit for a caller that stays with this node: a query sees everything that this one has acknowledged, and asks no other.
 func (n *Node) SubmitLocal(call *entity.Call, done func(entity.Result)) {
-	if h := n.alone.Load(); h != nil {
+	if h := n.standalone.Load(); h != nil {
 		h.Submit(call, done)
 		return
 	}
 	g := n.group.Load()
 	var refused *entity.Error
 	switch {
-	case call.Method.Since > g.machine.roster.Load().Contract:
+	case call.Method.Since > g.machine.membership.Load().Contract:
 		refused = entity.Errorf(entity.Unsupported, "%s works when all nodes of the cluster are upgraded", call.Method.Name)
 	case call.Method.ReadOnly():
 		n.Query(call, g.guard(call, done))
@@ -186,18 +186,18 @@ func (n *Node) SubmitLocal(call *entity.Call, done func(entity.Result)) {
 // Await submits a call, and waits for its reply.
 func (n *Node) Await(call *entity.Call) (proto.Message, error) { return host.Await(n.Submit, call) }
 
-func (n *Node) confirm(then func(refused *entity.Error)) {
+func (n *Node) readIndex(then func(refused *entity.Error)) {
 	switch g := n.group.Load(); {
 	case g == nil:
 		then(nil)
-	case g.cutOff.Load():
-		then(errCutOff)
+	case g.isolated.Load():
+		then(errIsolated)
 	default:
 		g.member.ReadIndex(func(sure bool) {
 			if sure {
 				then(nil)
 			} else {
-				then(errCutOff)
+				then(errIsolated)
 			}
 		})
 	}
@@ -206,7 +206,7 @@ func (n *Node) confirm(then func(refused *entity.Error)) {
 // CatchUp returns nil when this node's store has everything that any node has acknowledged before.
 func (n *Node) CatchUp() error {
 	result := make(chan *entity.Error, 1)
-	n.confirm(func(refused *entity.Error) { result <- refused })
+	n.readIndex(func(refused *entity.Error) { result <- refused })
 	if refused := <-result; refused != nil {
 		return refused
 	}
@@ -216,26 +216,26 @@ func (n *Node) CatchUp() error {
 // Ready returns an error unless the node can serve clients.
 func (n *Node) Ready() error {
 	g := n.group.Load()
-	if g == nil || n.alone.Load() != nil {
+	if g == nil || n.standalone.Load() != nil {
 		return nil
 	}
-	if !g.inTouch.Load() || g.untouched() > aliveFor {
+	if !g.hadContact.Load() || g.sinceLeaderContact() > livenessTimeout {
 		return errors.New("this node has no leader, or is still catching up with it; kith cluster status says more")
 	}
 	return nil
 }
 
-// handOverFor bounds the wait for another node to take the lead. Raft gives an attempt half a second.
-const handOverFor = 2 * time.Second
+// transferTimeout bounds the wait for another node to take the lead. Raft gives an attempt half a second.
+const transferTimeout = 2 * time.Second
 
 // Leave hands the lead over, if this node has it and another one can take it. It is the first step of stopping.
 func (n *Node) Leave() {
-	n.founding.Lock()
-	defer n.founding.Unlock()
+	n.bootstrapMu.Lock()
+	defer n.bootstrapMu.Unlock()
 	n.leaving.Store(true)
 	g := n.group.Load()
-	for end := time.Now().Add(handOverFor); g != nil && time.Now().Before(end) && g.member.Status().Leader == g.card.ID && g.handOver(); {
-		time.Sleep(pollEvery)
+	for end := time.Now().Add(transferTimeout); g != nil && time.Now().Before(end) && g.member.Status().Leader == g.identity.ID && g.transferLeadership(); {
+		time.Sleep(pollInterval)
 	}
 }
 
@@ -246,9 +246,9 @@ func (n *Node) Stop(ctx context.Context) (err error) {
 	if g == nil {
 		n.Drain()
 		defer n.Reader.Stop()
-		return n.alone.Load().Stop(ctx)
+		return n.standalone.Load().Stop(ctx)
 	}
-	for !g.failed.Load() && sleep(ctx, pollEvery) {
+	for !g.failed.Load() && sleep(ctx, pollInterval) {
 		if open, _, _ := g.router.state(); open == 0 && !n.Answering() {
 			break
 		}

@@ -26,69 +26,69 @@ type Sessions interface {
 	SignedOutDevices(*entity.Event) func(device string) bool
 }
 
-// A note is a move, or an encoded pb.CarriedNote.
-type note struct {
-	move entity.PresenceChange
-	text []byte
+// A gossip is a move, or an encoded pb.CarriedNote.
+type gossip struct {
+	presence entity.PresenceChange
+	text     []byte
 }
 
 const (
-	// moveBytes is about what a move takes.
-	moveBytes = 64
-	// movesAtOnce bounds the moves in one frame.
-	movesAtOnce = 4096
+	// presenceChangeBytes is about what a move takes.
+	presenceChangeBytes = 64
+	// presenceBatchSize bounds the moves in one frame.
+	presenceBatchSize = 4096
 )
 
-// tell adds a note to the streams to all peers.
-func (g *group) tell(n note) {
+// broadcast adds a note to the streams to all peers.
+func (g *group) broadcast(n gossip) {
 	for _, p := range *g.peers.Load() {
-		p.notes.add(n, moveBytes+len(n.text))
+		p.gossip.add(n, presenceChangeBytes+len(n.text))
 	}
 }
 
-// sendNotes begins each stream with everybody who is here. Moves that happen meanwhile come after that, so the last word
+// sendGossip begins each stream with everybody who is here. Moves that happen meanwhile come after that, so the last word
 // about each person is the right one.
-func (g *group) sendNotes(ctx context.Context, p *peer) {
-	conn, _, err := g.link.openStream(ctx, p.address(), "/notes", connectFor)
+func (g *group) sendGossip(ctx context.Context, p *peer) {
+	conn, _, err := g.transport.openStream(ctx, p.address(), "/notes", connectTimeout)
 	if err != nil {
 		return // sendMessages reports it.
 	}
-	p.notes.reset(true)
-	defer p.notes.reset(false)
-	b := appendNote(nil, g.pulseFor(p))
-	for some := range slices.Chunk(g.Sessions.LocalPresence(), movesAtOnce) {
-		if _, err := conn.Write(appendMoves(b, some)); err != nil {
+	p.gossip.reset(true)
+	defer p.gossip.reset(false)
+	b := appendGossip(nil, g.heartbeatFor(p))
+	for some := range slices.Chunk(g.Sessions.LocalPresence(), presenceBatchSize) {
+		if _, err := conn.Write(appendPresence(b, some)); err != nil {
 			return
 		}
 		b = b[:0]
 	}
-	if _, err := conn.Write(appendNote(b, encodeNote(&pb.CarriedNote{Complete: true}))); err != nil {
+	if _, err := conn.Write(appendGossip(b, encodeGossip(&pb.CarriedNote{Complete: true}))); err != nil {
 		return
 	}
-	_ = p.notes.writeTo(ctx, conn, func(b []byte, all []note) ([]byte, error) { // It begins again.
+	_ = p.gossip.writeTo(ctx, conn, func(b []byte, all []gossip) ([]byte, error) { // It begins again.
 		var moves []entity.PresenceChange
 		for _, n := range all {
 			if n.text == nil {
-				moves = append(moves, n.move)
+				moves = append(moves, n.presence)
 			} else {
-				b, moves = appendNote(appendMoves(b, moves), n), moves[:0]
+				b, moves = appendGossip(appendPresence(b, moves), n), moves[:0]
 			}
 		}
-		return appendMoves(b, moves), nil
+		return appendPresence(b, moves), nil
 	})
 }
 
-func encodeNote(n *pb.CarriedNote) note {
+func encodeGossip(n *pb.CarriedNote) gossip {
 	text, _ := n.MarshalVT() // It cannot fail.
-	return note{text: text}
+	return gossip{text: text}
 }
 
-func appendNote(b []byte, n note) []byte {
+func appendGossip(b []byte, n gossip) []byte {
 	b, _ = appendFrame(b, func(b []byte) ([]byte, error) { return append(b, n.text...), nil }) // It cannot fail.
 	return b
 }
 
-func appendMoves(b []byte, moves []entity.PresenceChange) []byte {
+func appendPresence(b []byte, moves []entity.PresenceChange) []byte {
 	if len(moves) == 0 {
 		return b
 	}
@@ -96,11 +96,11 @@ func appendMoves(b []byte, moves []entity.PresenceChange) []byte {
 	for _, m := range moves {
 		n.Moves = append(n.Moves, &pb.CarriedMove{Tenant: uint32(m.Tenant), User: m.User, Room: m.Room, Left: m.Left})
 	}
-	return appendNote(b, encodeNote(n))
+	return appendGossip(b, encodeGossip(n))
 }
 
-// readNotes reads a peer's stream, in place of its earlier one.
-func (g *group) readNotes(w http.ResponseWriter, r *http.Request) {
+// readGossip reads a peer's stream, in place of its earlier one.
+func (g *group) readGossip(w http.ResponseWriter, r *http.Request) {
 	p := g.sender(r)
 	ctx, cancel := context.WithCancel(p.ctx)
 	defer cancel()
@@ -110,23 +110,23 @@ func (g *group) readNotes(w http.ResponseWriter, r *http.Request) {
 	p.reading.Lock()
 	defer p.reading.Unlock()
 	p.stream++
-	readStream(ctx, w, 0, awayAfter, func(frame []byte) error {
+	readStream(ctx, w, 0, downTimeout, func(frame []byte) error {
 		var n pb.CarriedNote
 		if err := n.UnmarshalVT(frame); err != nil {
 			return err
 		}
-		return g.takeNote(p, &n)
+		return g.handleGossip(p, &n)
 	})
 }
 
-// takeNote is called while p.reading is held.
-func (g *group) takeNote(p *peer, n *pb.CarriedNote) error {
+// handleGossip is called while p.reading is held.
+func (g *group) handleGossip(p *peer, n *pb.CarriedNote) error {
 	if n.Pulse != nil {
-		var pulse Heartbeat
-		if err := json.Unmarshal(n.Pulse, &pulse); err != nil {
+		var heartbeat Heartbeat
+		if err := json.Unmarshal(n.Pulse, &heartbeat); err != nil {
 			return err
 		}
-		g.takePulse(p, pulse)
+		g.handleHeartbeat(p, heartbeat)
 	}
 	for _, m := range n.Moves {
 		who := entity.PresenceChange{Tenant: entity.Tenant(m.Tenant), User: m.User, Room: m.Room}
@@ -139,27 +139,27 @@ func (g *group) takeNote(p *peer, n *pb.CarriedNote) error {
 		}
 	}
 	if n.Complete {
-		g.dropPeople(p, func(stream uint64) bool { return stream != p.stream })
+		g.dropPresence(p, func(stream uint64) bool { return stream != p.stream })
 		if g.member.Status().Leader == p.id {
 			g.Sessions.SignalsLost()
 		}
 		g.OnReconnect()
 	}
-	return g.takeSignals(n)
+	return g.handleSignals(n)
 }
 
-// forgetPeople takes everybody for gone who was connected to a peer. Without wait, it does nothing while a stream is open.
-func (g *group) forgetPeople(p *peer, wait bool) {
+// clearPresence takes everybody for gone who was connected to a peer. Without wait, it does nothing while a stream is open.
+func (g *group) clearPresence(p *peer, wait bool) {
 	if wait {
 		p.reading.Lock()
 	} else if !p.reading.TryLock() {
 		return
 	}
 	defer p.reading.Unlock()
-	g.dropPeople(p, func(uint64) bool { return true })
+	g.dropPresence(p, func(uint64) bool { return true })
 }
 
-func (g *group) dropPeople(p *peer, gone func(stream uint64) bool) {
+func (g *group) dropPresence(p *peer, gone func(stream uint64) bool) {
 	for who, stream := range p.present {
 		if gone(stream) {
 			delete(p.present, who)
@@ -178,14 +178,14 @@ func (g *group) signal(signals []*entity.Event) {
 			n.Signals = append(n.Signals, text)
 		}
 	}
-	g.tell(encodeNote(n))
+	g.broadcast(encodeGossip(n))
 }
 
-func (g *group) takeSignals(n *pb.CarriedNote) error {
+func (g *group) handleSignals(n *pb.CarriedNote) error {
 	if len(n.Signals) == 0 || !g.begun.Load() {
 		return nil
 	}
-	if g.errands.Load() >= maxErrands {
+	if g.waitingJobs.Load() >= maxPublishJobs {
 		return errTooSlow // The next stream begins with a doubt.
 	}
 	signals := make([]*entity.Event, len(n.Signals))

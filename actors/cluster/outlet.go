@@ -7,11 +7,11 @@ import (
 	"sync"
 )
 
-// An outlet has what waits to be written to a stream. Adding never blocks. If too much waits, the stream ends: what comes
+// An sendQueue has what waits to be written to a stream. Adding never blocks. If too much waits, the stream ends: what comes
 // after a loss must not arrive as if there had been none.
-type outlet[T any] struct {
-	most int // of the weights that wait
-	more chan struct{}
+type sendQueue[T any] struct {
+	limit int // of the weights that wait
+	more  chan struct{}
 
 	mu      sync.Mutex // guards what is below
 	open    bool
@@ -19,18 +19,18 @@ type outlet[T any] struct {
 	weight  int
 }
 
-func newOutlet[T any](most int) *outlet[T] {
-	return &outlet[T]{most: most, more: make(chan struct{}, 1)}
+func newSendQueue[T any](limit int) *sendQueue[T] {
+	return &sendQueue[T]{limit: limit, more: make(chan struct{}, 1)}
 }
 
 // add drops the item if there is no stream.
-func (o *outlet[T]) add(item T, weight int) {
+func (o *sendQueue[T]) add(item T, weight int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !o.open {
 		return
 	}
-	if o.open = o.weight <= o.most; o.open {
+	if o.open = o.weight <= o.limit; o.open {
 		o.waiting, o.weight = append(o.waiting, item), o.weight+weight
 	}
 	select {
@@ -40,7 +40,7 @@ func (o *outlet[T]) add(item T, weight int) {
 }
 
 // reset drops what waits, and says whether items are kept from now on.
-func (o *outlet[T]) reset(open bool) {
+func (o *sendQueue[T]) reset(open bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.open, o.waiting, o.weight = open, nil, 0
@@ -49,7 +49,7 @@ func (o *outlet[T]) reset(open bool) {
 var errTooSlow = errors.New("it reads too slowly")
 
 // writeTo writes the frames of all items until ctx or the stream ends. What has come during one write goes into the next.
-func (o *outlet[T]) writeTo(ctx context.Context, conn io.ReadWriter, frames func([]byte, []T) ([]byte, error)) error {
+func (o *sendQueue[T]) writeTo(ctx context.Context, conn io.ReadWriter, frames func([]byte, []T) ([]byte, error)) error {
 	defer o.reset(false)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -22,15 +22,15 @@ type peer struct {
 	id       uint64
 	addr     atomic.Pointer[string]
 	listed   atomic.Pointer[string] // its address in the last roster; nil: it was in none
-	messages *outlet[*raft.Message]
-	notes    *outlet[note]
+	messages *sendQueue[*raft.Message]
+	gossip   *sendQueue[gossip]
 	ctx      context.Context // ends when it is removed
 	remove   context.CancelFunc
 
-	since   time.Time             // when this node began to listen for it
-	heard   atomic.Pointer[heard] // nil: not yet
-	failure atomic.Pointer[error] // why the stream for Raft cannot be opened; nil: it is open
-	missed  atomic.Bool           // an object of this node has not reached it, and it does not know yet
+	since         time.Time                         // when this node began to listen for it
+	lastHeartbeat atomic.Pointer[receivedHeartbeat] // nil: not yet
+	failure       atomic.Pointer[error]             // why the stream for Raft cannot be opened; nil: it is open
+	missed        atomic.Bool                       // an object of this node has not reached it, and it does not know yet
 
 	reading sync.Mutex // held while its notes are read; guards what is below
 	present map[entity.PresenceChange]uint64
@@ -64,17 +64,17 @@ func (p *peer) address() address { return address{p.id, *p.addr.Load()} }
 // peer returns a peer, or nil.
 func (g *group) peer(id uint64) *peer { return (*g.peers.Load())[id] }
 
-// meet returns the peer with an id, and begins its streams if it is new. It need not be in the roster: a node that was
+// ensurePeer returns the peer with an id, and begins its streams if it is new. It need not be in the roster: a node that was
 // away has to answer a leader that has joined since.
-func (g *group) meet(id uint64, addr string) *peer {
-	g.meeting.Lock()
-	defer g.meeting.Unlock()
+func (g *group) ensurePeer(id uint64, addr string) *peer {
+	g.peersMu.Lock()
+	defer g.peersMu.Unlock()
 	if p := g.peer(id); p != nil {
 		return p
 	}
 	p := &peer{
 		id: id, since: time.Now(), present: map[entity.PresenceChange]uint64{},
-		messages: newOutlet[*raft.Message](maxWaitingBytes), notes: newOutlet[note](maxWaitingBytes),
+		messages: newSendQueue[*raft.Message](maxWaitingBytes), gossip: newSendQueue[gossip](maxWaitingBytes),
 	}
 	p.addr.Store(&addr)
 	p.ctx, p.remove = context.WithCancel(g.ctx)
@@ -82,34 +82,34 @@ func (g *group) meet(id uint64, addr string) *peer {
 	all[id] = p
 	g.peers.Store(&all)
 	g.spawn(func() { redial(p.ctx, func(ctx context.Context) { g.sendMessages(ctx, p) }) })
-	g.spawn(func() { redial(p.ctx, func(ctx context.Context) { g.sendNotes(ctx, p) }) })
+	g.spawn(func() { redial(p.ctx, func(ctx context.Context) { g.sendGossip(ctx, p) }) })
 	g.spawn(func() {
 		for sleep(p.ctx, time.Second) {
-			g.seek(p)
-			g.tellMissed(p)
+			g.rediscover(p)
+			g.notifyMissedObject(p)
 		}
 	})
 	return p
 }
 
-// followRoster makes the peers those of a new roster.
-func (g *group) followRoster(r *roster) {
+// syncPeers makes the peers those of a new roster.
+func (g *group) syncPeers(r *membership) {
 	for _, m := range r.Members {
-		if m.ID != g.card.ID {
-			g.meet(m.ID, m.Addr).listedAt(m.Addr)
+		if m.ID != g.identity.ID {
+			g.ensurePeer(m.ID, m.Addr).listedAt(m.Addr)
 		}
 	}
-	g.meeting.Lock()
-	defer g.meeting.Unlock()
+	g.peersMu.Lock()
+	defer g.peersMu.Unlock()
 	all := maps.Clone(*g.peers.Load())
 	for _, id := range r.Removed {
 		if p := all[id]; p != nil {
 			delete(all, id)
 			p.remove()
-			g.spawn(func() { g.forgetPeople(p, true) })
+			g.spawn(func() { g.clearPresence(p, true) })
 		}
 	}
-	if g.peers.Store(&all); slices.Contains(r.Removed, g.card.ID) {
+	if g.peers.Store(&all); slices.Contains(r.Removed, g.identity.ID) {
 		g.fail(ErrRemoved)
 	}
 }
@@ -121,14 +121,14 @@ func (p *peer) listedAt(addr string) {
 	}
 }
 
-// seek looks for a peer that is away at the addresses of cluster.join. If all nodes have moved, nothing else says where they are.
-func (g *group) seek(p *peer) {
+// rediscover looks for a peer that is away at the addresses of cluster.join. If all nodes have moved, nothing else says where they are.
+func (g *group) rediscover(p *peer) {
 	for _, addr := range g.Settings.Join {
-		if p.alive() || isInvitation(addr) || addr == g.link.addr || addr == *p.addr.Load() {
+		if p.alive() || isInvitation(addr) || addr == g.transport.addr || addr == *p.addr.Load() {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(p.ctx, connectFor)
-		if g.link.ask(ctx, address{p.id, addr}, presentPath, struct{}{}, &struct{}{}) == nil {
+		ctx, cancel := context.WithTimeout(p.ctx, connectTimeout)
+		if g.transport.call(ctx, address{p.id, addr}, probePath, struct{}{}, &struct{}{}) == nil {
 			p.addr.Store(&addr)
 		}
 		cancel()
@@ -168,7 +168,7 @@ func (g *group) send(m *raft.Message) {
 }
 
 func (g *group) sendMessages(ctx context.Context, p *peer) {
-	conn, _, err := g.link.openStream(ctx, p.address(), "/raft", connectFor)
+	conn, _, err := g.transport.openStream(ctx, p.address(), "/raft", connectTimeout)
 	if err == nil {
 		if p.failure.Swap(nil) != nil {
 			g.Log.Info("a node can be reached again", "node", g.nameOf(p.id))
@@ -207,7 +207,7 @@ func (g *group) readMessages(w http.ResponseWriter, r *http.Request) {
 // sender returns the peer that opens a stream. Its own word says where it is now.
 func (g *group) sender(r *http.Request) *peer {
 	addr := r.Header.Get(addrField)
-	p := g.meet(numberIn(r.Header.Get(fromField)), addr)
+	p := g.ensurePeer(numberIn(r.Header.Get(fromField)), addr)
 	p.addr.Store(&addr)
 	return p
 }
@@ -219,10 +219,10 @@ func numberIn(text string) uint64 {
 
 // ServeHTTP lets only members of this cluster past it, and those who ask to join.
 func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if !g.link.isMember(r.TLS) {
-		hurry(w)
-	} else if !g.porch.letIn(r.Context()) {
-		hurry(w)
+	if !g.transport.isMember(r.TLS) {
+		limitUnauthenticated(w)
+	} else if !g.listener.admit(r.Context()) {
+		limitUnauthenticated(w)
 		refuse(w, http.StatusServiceUnavailable, entity.Errorf(entity.Overloaded, "it has too many connections from other nodes"))
 		return
 	}
@@ -235,18 +235,18 @@ func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.URL.Path == joinPath:
 		r.Body = http.MaxBytesReader(w, r.Body, maxJoinBytes)
-		answering(g.welcome)(w, r)
-	case !g.link.isMember(r.TLS):
+		jsonHandler(g.handleJoin)(w, r)
+	case !g.transport.isMember(r.TLS):
 		refuse(w, http.StatusForbidden, entity.Errorf(entity.Denied, "this address is for the nodes of a Kith cluster"))
-	case of != 0 && of == g.machine.roster.Load().Replaces:
+	case of != 0 && of == g.machine.membership.Load().Replaces:
 		refuse(w, http.StatusLocked, entity.Errorf(entity.Conflict, "it was recovered"))
-	case of != g.card.Cluster:
-		g.rival.Store(new(time.Now()))
+	case of != g.identity.Cluster:
+		g.foreignClusterSeen.Store(new(time.Now()))
 		refuse(w, http.StatusPreconditionFailed, entity.Errorf(entity.Conflict,
 			"it belongs to another cluster: one of the two was recovered, restored or founded anew. Stop the one that is out of date, and let its nodes join with new data folders"))
-	case slices.Contains(g.machine.roster.Load().Removed, from):
+	case slices.Contains(g.machine.membership.Load().Removed, from):
 		refuse(w, http.StatusGone, ErrRemoved)
-	case from == 0 || from == g.card.ID || to != 0 && to != g.card.ID:
+	case from == 0 || from == g.identity.ID || to != 0 && to != g.identity.ID:
 		refuse(w, http.StatusConflict, entity.Errorf(entity.Conflict, "another node has this address now"))
 	default:
 		g.routes.ServeHTTP(w, r)
@@ -255,7 +255,7 @@ func (g *group) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // nameOf returns what operators call a member.
 func (g *group) nameOf(id uint64) string {
-	if m := g.machine.roster.Load().byID(id); m != nil {
+	if m := g.machine.membership.Load().byID(id); m != nil {
 		return m.Name
 	}
 	return "a new node"

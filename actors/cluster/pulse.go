@@ -25,7 +25,7 @@ type Heartbeat struct {
 
 	Time    time.Time `json:"time"`    // that the server uses; zero: it has none yet
 	Machine time.Time `json:"machine"` // the clock of its machine
-	Sum     sum       `json:"sum"`     // of the last comparison
+	Sum     checksum  `json:"sum"`     // of the last comparison
 	Seen    uint64    `json:"seen"`    // the highest Applied that it has heard from the receiver
 
 	NodeInfo
@@ -41,8 +41,8 @@ type NodeInfo struct {
 	Backup      time.Time `json:"backup,omitzero"` // its last one
 }
 
-// heard is the last pulse of a peer.
-type heard struct {
+// receivedHeartbeat is the last pulse of a peer.
+type receivedHeartbeat struct {
 	Heartbeat
 	at      time.Time
 	ahead   time.Duration // its machine's clock, of ours
@@ -50,68 +50,68 @@ type heard struct {
 }
 
 const (
-	pulseEvery = 250 * time.Millisecond
-	// aliveFor is how old the last pulse of a node may be that counts as running.
-	aliveFor = 2 * time.Second
-	// awayAfter is when its people count as gone, and when a node that has lost the leader sends its own away. Several elections.
-	awayAfter = 5 * time.Second
-	// journalFor is how long the journal is kept for the index of a node that is away. After that it builds a new one.
-	journalFor = time.Hour
-	// trimEvery is the time between two trims of the log. Each costs two fsyncs.
-	trimEvery = 5 * time.Second
+	heartbeatInterval = 250 * time.Millisecond
+	// livenessTimeout is how old the last pulse of a node may be that counts as running.
+	livenessTimeout = 2 * time.Second
+	// downTimeout is when its people count as gone, and when a node that has lost the leader sends its own away. Several elections.
+	downTimeout = 5 * time.Second
+	// journalRetention is how long the journal is kept for the index of a node that is away. After that it builds a new one.
+	journalRetention = time.Hour
+	// trimInterval is the time between two trims of the log. Each costs two fsyncs.
+	trimInterval = 5 * time.Second
 )
 
 // silence returns for how long the peer has not been heard, at most since this node knows it.
 func (p *peer) silence() time.Duration {
-	if h := p.heard.Load(); h != nil {
+	if h := p.lastHeartbeat.Load(); h != nil {
 		return time.Since(h.at)
 	}
 	return time.Since(p.since)
 }
 
-func (p *peer) alive() bool { return p.heard.Load() != nil && p.silence() < aliveFor }
+func (p *peer) alive() bool { return p.lastHeartbeat.Load() != nil && p.silence() < livenessTimeout }
 
-// pulseOf returns the pulse of a member that is running, or nil.
-func (g *group) pulseOf(id uint64) *Heartbeat {
-	if id == g.card.ID {
-		return g.pulse.Load()
+// heartbeatOf returns the pulse of a member that is running, or nil.
+func (g *group) heartbeatOf(id uint64) *Heartbeat {
+	if id == g.identity.ID {
+		return g.heartbeat.Load()
 	}
 	if p := g.peer(id); p != nil && p.alive() {
-		return &p.heard.Load().Heartbeat
+		return &p.lastHeartbeat.Load().Heartbeat
 	}
 	return nil
 }
 
-func (g *group) alive(id uint64) bool { return g.pulseOf(id) != nil }
+func (g *group) alive(id uint64) bool { return g.heartbeatOf(id) != nil }
 
-// beat sends pulses and does what follows from those of others, until ctx ends.
-func (g *group) beat(ctx context.Context) {
-	for trimmed := time.Now(); sleep(ctx, pulseEvery); {
-		g.takeOwnPulse()
+// runHeartbeats sends pulses and does what follows from those of others, until ctx ends.
+func (g *group) runHeartbeats(ctx context.Context) {
+	for trimmed := time.Now(); sleep(ctx, heartbeatInterval); {
+		g.updateHeartbeat()
 		for _, p := range *g.peers.Load() {
-			p.notes.add(g.pulseFor(p), moveBytes)
-			if p.silence() > awayAfter {
-				g.forgetPeople(p, false)
+			p.gossip.add(g.heartbeatFor(p), presenceChangeBytes)
+			if p.silence() > downTimeout {
+				g.clearPresence(p, false)
 			}
 		}
-		g.lowDisks.Store(g.lacksRoom())
+		g.lowDisks.Store(g.quorumLacksSpace())
 		if g.begun.Load() {
-			g.checkTouch()
+			g.checkLeaderContact()
 		}
-		if time.Since(trimmed) >= trimEvery && !g.copying() {
+		if time.Since(trimmed) >= trimInterval && !g.copying() {
 			trimmed = time.Now()
 			g.member.Trim(max(g.appliedByAll(), g.entries.TrimIndex(g.Settings.KeptLogBytes)))
 		}
 	}
 }
 
-// lacksRoom reports whether the running voters are a majority only with those whose disks are nearly full.
-func (g *group) lacksRoom() bool {
-	r := g.machine.roster.Load()
-	return r.spare(g.alive) >= 0 && r.spare(func(id uint64) bool { p := g.pulseOf(id); return p != nil && !p.DiskLow }) < 0
+// quorumLacksSpace reports whether the running voters are a majority only with those whose disks are nearly full.
+func (g *group) quorumLacksSpace() bool {
+	r := g.machine.membership.Load()
+	return r.spare(g.alive) >= 0 && r.spare(func(id uint64) bool { p := g.heartbeatOf(id); return p != nil && !p.DiskLow }) < 0
 }
 
-func (g *group) takeOwnPulse() {
+func (g *group) updateHeartbeat() {
 	s := g.member.Status()
 	p := &Heartbeat{
 		Name: g.Settings.name(), Version: g.Version, Contract: entity.Contract, Leader: s.Leader, Applied: s.Applied.Index,
@@ -123,47 +123,47 @@ func (g *group) takeOwnPulse() {
 			p.Indexed = math.MaxUint64
 		}
 		p.Time, p.Ready, p.NodeInfo = g.Now().UTC(), g.Ready() == nil, g.Describe()
-		p.HasFiles = p.HasFiles && g.untouched() < aliveFor // After a pause, this pulse comes before Met.
+		p.HasFiles = p.HasFiles && g.sinceLeaderContact() < livenessTimeout // After a pause, this pulse comes before Met.
 	}
-	p.Unfit = !g.begun.Load() || p.DiskLow || g.leaving.Load() || g.clockIsOdd() || len(g.DB.Damaged()) > 0
-	g.pulse.Store(p)
+	p.Unfit = !g.begun.Load() || p.DiskLow || g.leaving.Load() || g.clockIsSkewed() || len(g.DB.Damaged()) > 0
+	g.heartbeat.Store(p)
 }
 
 // maxSkew is how far the clock of a leader's machine may be from that of most others.
 const maxSkew = time.Minute
 
-func (g *group) clockIsOdd() bool {
-	return g.machine.roster.Load().spare(func(id uint64) bool {
+func (g *group) clockIsSkewed() bool {
+	return g.machine.membership.Load().spare(func(id uint64) bool {
 		p := g.peer(id)
-		return p != nil && p.alive() && p.heard.Load().ahead.Abs() > maxSkew
+		return p != nil && p.alive() && p.lastHeartbeat.Load().ahead.Abs() > maxSkew
 	}) >= 0
 }
 
-func (g *group) pulseFor(p *peer) note {
-	pulse := *g.pulse.Load()
-	if h := p.heard.Load(); h != nil {
-		pulse.Seen = h.highest
+func (g *group) heartbeatFor(p *peer) gossip {
+	heartbeat := *g.heartbeat.Load()
+	if h := p.lastHeartbeat.Load(); h != nil {
+		heartbeat.Seen = h.highest
 	}
-	if pulse.Machine = g.clock.Now().UTC(); !pulse.Time.IsZero() {
-		pulse.Time = g.Now().UTC()
+	if heartbeat.Machine = g.clock.Now().UTC(); !heartbeat.Time.IsZero() {
+		heartbeat.Time = g.Now().UTC()
 	}
-	text, _ := json.Marshal(pulse) // It cannot fail.
-	return encodeNote(&pb.CarriedNote{Pulse: text})
+	text, _ := json.Marshal(heartbeat) // It cannot fail.
+	return encodeGossip(&pb.CarriedNote{Pulse: text})
 }
 
-func (g *group) takePulse(p *peer, pulse Heartbeat) {
-	h := &heard{Heartbeat: pulse, at: time.Now(), ahead: pulse.Machine.Sub(g.clock.Now()), highest: pulse.Applied}
-	if before := p.heard.Load(); before != nil {
+func (g *group) handleHeartbeat(p *peer, heartbeat Heartbeat) {
+	h := &receivedHeartbeat{Heartbeat: heartbeat, at: time.Now(), ahead: heartbeat.Machine.Sub(g.clock.Now()), highest: heartbeat.Applied}
+	if before := p.lastHeartbeat.Load(); before != nil {
 		h.highest = max(h.highest, before.highest)
 	}
-	if p.heard.Store(h); pulse.Seen > g.entries.Last().Index {
+	if p.lastHeartbeat.Store(h); heartbeat.Seen > g.entries.Last().Index {
 		g.fail(raft.ErrRolledBack)
 	}
-	if g.begun.Load() && pulse.Leader == p.id && !pulse.Time.IsZero() && g.member.Status().Leader == p.id {
-		g.FollowClock(pulse.Time)
+	if g.begun.Load() && heartbeat.Leader == p.id && !heartbeat.Time.IsZero() && g.member.Status().Leader == p.id {
+		g.FollowClock(heartbeat.Time)
 	}
-	if g.comparison.differs(p.id, pulse.Sum) {
-		g.Log.Error("the stores of two nodes differ; kith cluster check says which one has to be replaced", "node", g.nameOf(p.id), "entry", pulse.Sum.Index)
+	if g.comparison.differs(p.id, heartbeat.Sum) {
+		g.Log.Error("the stores of two nodes differ; kith cluster check says which one has to be replaced", "node", g.nameOf(p.id), "entry", heartbeat.Sum.Index)
 	}
 }
 
@@ -171,7 +171,7 @@ func (g *group) takePulse(p *peer, pulse Heartbeat) {
 func (g *group) appliedByAll() uint64 {
 	least := g.member.Status().Applied.Index
 	for _, p := range *g.peers.Load() {
-		h := p.heard.Load()
+		h := p.lastHeartbeat.Load()
 		if h == nil {
 			return 0
 		}
@@ -184,8 +184,8 @@ func (g *group) appliedByAll() uint64 {
 func (g *group) othersIndexed() uint64 {
 	least := uint64(math.MaxUint64)
 	for _, p := range *g.peers.Load() {
-		switch h := p.heard.Load(); {
-		case p.silence() > journalFor:
+		switch h := p.lastHeartbeat.Load(); {
+		case p.silence() > journalRetention:
 		case h == nil:
 			return 0
 		default:
@@ -195,23 +195,23 @@ func (g *group) othersIndexed() uint64 {
 	return least
 }
 
-// checkTouch finds out whether this node is in touch with the leader. If it has not been for some seconds, its clients
+// checkLeaderContact finds out whether this node is in touch with the leader. If it has not been for some seconds, its clients
 // would wait in vain and read what is out of date, so they are sent away.
-func (g *group) checkTouch() {
+func (g *group) checkLeaderContact() {
 	if !g.confirming.Swap(true) {
-		asked := time.Since(g.born)
+		asked := time.Since(g.started)
 		g.member.ReadIndex(func(sure bool) {
 			if _, attached, _ := g.router.state(); sure && attached && g.alive(g.member.Status().Leader) {
-				if before := time.Duration(g.touched.Swap(int64(asked))); asked-before > aliveFor/2 {
+				if before := time.Duration(g.lastContact.Swap(int64(asked))); asked-before > livenessTimeout/2 {
 					g.OnReconnect() // The others may have left it out, although no stream has ended.
 				}
-				g.inTouch.Store(true)
+				g.hadContact.Store(true)
 			}
 			g.confirming.Store(false)
 		})
 	}
-	cut := g.untouched() > awayAfter
-	if g.cutOff.Swap(cut) == cut {
+	cut := g.sinceLeaderContact() > downTimeout
+	if g.isolated.Swap(cut) == cut {
 		return
 	}
 	if g.router.refuse(cut); cut {
@@ -222,7 +222,7 @@ func (g *group) checkTouch() {
 	}
 }
 
-// untouched returns for how long this node has not been certain of the leader.
-func (g *group) untouched() time.Duration {
-	return time.Since(g.born) - time.Duration(g.touched.Load())
+// sinceLeaderContact returns for how long this node has not been certain of the leader.
+func (g *group) sinceLeaderContact() time.Duration {
+	return time.Since(g.started) - time.Duration(g.lastContact.Load())
 }

@@ -8,104 +8,104 @@ import (
 	"kith/actors/host"
 )
 
-// A reception takes the commands of all routers to the entities of one term, and their outcomes to the log. It is the
+// A proposer takes the commands of all routers to the entities of one term, and their outcomes to the log. It is the
 // host's SharedLog, and the line of the leader's own router.
-type reception struct {
+type proposer struct {
 	registry *entity.Registry
 	propose  func(*entry) error // returns when the entry is applied here
 	signal   func([]*entity.Event)
-	signOuts *signOuts
+	signOuts *signOutLog
 	runner   interface { // is set before the first command
 		SubmitWithID(*entity.Call, host.CallID)
 		Refuse(host.CallID, *entity.Error)
 	}
 
 	mu      sync.Mutex // guards intakes and their fields
-	intakes map[uint64]*intake
+	streams map[uint64]*callStream
 }
 
-// An intake counts the commands of another node's router.
-type intake struct {
+// An callStream counts the commands of another node's router.
+type callStream struct {
 	open int    // are ordered, and not yet answered in the log
 	end  func() // ends its stream, without blocking; nil: it has none
 }
 
 // Append implements host.ReplicatedLog.
-func (r *reception) Append(writes []entity.Write, b *host.CommitResults) error {
+func (r *proposer) Append(writes []entity.Write, b *host.CommitResults) error {
 	answered := map[uint64]int{}
 	for i := range b.Calls {
 		answered[b.Calls[i].ID.Router]++
 	}
-	if err := r.propose(&entry{writes: writes, bulletin: *b}); err != nil {
+	if err := r.propose(&entry{writes: writes, results: *b}); err != nil {
 		return err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for router, in := range r.intakes {
+	for router, in := range r.streams {
 		in.open -= answered[router]
 	}
 	return nil
 }
 
 // Signal implements host.ReplicatedLog.
-func (r *reception) Signal(signals []*entity.Event) { r.signal(signals) }
+func (r *proposer) Signal(signals []*entity.Event) { r.signal(signals) }
 
-func (r *reception) send(call *entity.Call, ticket host.CallID, seen uint64) {
+func (r *proposer) send(call *entity.Call, callID host.CallID, seen uint64) {
 	if r.signOuts.since(seen, call.Caller) {
-		r.runner.Refuse(ticket, errOvertaken)
+		r.runner.Refuse(callID, errStaleSession)
 	} else {
-		r.runner.SubmitWithID(call, ticket)
+		r.runner.SubmitWithID(call, callID)
 	}
 }
 
 // takeOver returns the intake of a router for a new stream, or nil if the earlier one is not finished yet.
-func (r *reception) takeOver(router uint64, end func()) *intake {
+func (r *proposer) takeOver(router uint64, end func()) *callStream {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	switch earlier := r.intakes[router]; {
-	case r.intakes == nil:
-		r.intakes = map[uint64]*intake{}
+	switch earlier := r.streams[router]; {
+	case r.streams == nil:
+		r.streams = map[uint64]*callStream{}
 	case earlier != nil && earlier.end != nil:
 		earlier.end()
 		return nil
 	case earlier != nil && earlier.open > 0:
 		return nil
 	}
-	r.intakes[router] = &intake{end: end}
-	return r.intakes[router]
+	r.streams[router] = &callStream{end: end}
+	return r.streams[router]
 }
 
 // leave is called after the last frame of a stream.
-func (r *reception) leave(in *intake) {
+func (r *proposer) leave(in *callStream) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	in.end = nil
 }
 
-// ticketed is a frame of the stream for commands: number(8) seen(8) call.
-type ticketed struct {
+// callFrame is a frame of the stream for commands: number(8) seen(8) call.
+type callFrame struct {
 	call         *entity.Call
 	number, seen uint64
 }
 
-func (t ticketed) appendTo(b []byte) ([]byte, error) {
+func (t callFrame) appendTo(b []byte) ([]byte, error) {
 	call, err := t.call.Marshal()
 	return append(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, t.number), t.seen), call...), err
 }
 
-// order takes a frame.
-func (r *reception) order(in *intake, router uint64, frame []byte) error {
+// submitFrame takes a frame.
+func (r *proposer) submitFrame(in *callStream, router uint64, frame []byte) error {
 	if len(frame) < 16 {
 		return errMalformed
 	}
 	r.mu.Lock()
 	in.open++
 	r.mu.Unlock()
-	ticket := host.CallID{Router: router, Number: binary.BigEndian.Uint64(frame)}
+	callID := host.CallID{Router: router, Number: binary.BigEndian.Uint64(frame)}
 	if call, err := r.registry.UnmarshalCall(frame[16:]); err != nil {
-		r.runner.Refuse(ticket, entity.Errorf(entity.Unsupported, "the leader of the cluster does not know this method yet; try again when all nodes are upgraded"))
+		r.runner.Refuse(callID, entity.Errorf(entity.Unsupported, "the leader of the cluster does not know this method yet; try again when all nodes are upgraded"))
 	} else {
-		r.send(call, ticket, binary.BigEndian.Uint64(frame[8:]))
+		r.send(call, callID, binary.BigEndian.Uint64(frame[8:]))
 	}
 	return nil
 }

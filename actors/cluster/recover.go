@@ -13,8 +13,8 @@ import (
 	"kith/storage"
 )
 
-// A standing is what a running node tells one that may be its last survivor.
-type standing struct {
+// A raftState is what a running node tells one that may be its last survivor.
+type raftState struct {
 	ID, Leader uint64
 	Last       raft.EntryID
 }
@@ -31,14 +31,14 @@ type Recovery struct {
 // that its log has. What the others have acknowledged without it is lost, so the store gets a new incarnation: clients load
 // everything again, and old members are refused. Nothing changes unless agree returns nil.
 func Recover(ctx context.Context, s Settings, f Folders, db *storage.DB, log *slog.Logger, agree func(Recovery) error) error {
-	c, err := f.readCard()
+	c, err := f.readIdentity()
 	if err != nil {
 		return err
 	}
 	if c == nil || c.Cluster == 0 {
-		return recoverWithoutCard(db, s, agree)
+		return recoverWithoutIdentity(db, s, agree)
 	}
-	r, applied, err := readRoster(db, c.Cluster)
+	r, applied, err := readMembership(db, c.Cluster)
 	if r == nil {
 		return errors.Join(err, errNoMember)
 	}
@@ -61,19 +61,19 @@ func Recover(ctx context.Context, s Settings, f Folders, db *storage.DB, log *sl
 		return err
 	}
 	if plan.HasLog {
-		m := &machine{db: db, applied: func(uint64, *entry) {}}
+		m := &stateMachine{db: db, applied: func(uint64, *entry) {}}
 		if err := entries.EntriesAfter(applied, m.Apply); err != nil && !errors.Is(err, ErrBehind) {
 			return err
 		}
 	}
-	return refound(f, db, c)
+	return resetToStandalone(f, db, c)
 }
 
 var errNoMember = errors.New("this data folder is no member of a cluster, so there is nothing to recover; start it with kith serve")
 
-// recoverWithoutCard makes a single server of a store whose member is lost.
-func recoverWithoutCard(db *storage.DB, s Settings, agree func(Recovery) error) error {
-	if r, _, err := readRoster(db, db.Incarnation()); r == nil {
+// recoverWithoutIdentity makes a single server of a store whose member is lost.
+func recoverWithoutIdentity(db *storage.DB, s Settings, agree func(Recovery) error) error {
+	if r, _, err := readMembership(db, db.Incarnation()); r == nil {
 		return cmp.Or(err, errNoMember)
 	}
 	if err := agree(Recovery{Name: s.name()}); err != nil {
@@ -83,8 +83,8 @@ func recoverWithoutCard(db *storage.DB, s Settings, agree func(Recovery) error) 
 }
 
 // requireNoMajority asks the other members. To recover beside a cluster that lives would make two.
-func requireNoMajority(ctx context.Context, c *card, r *roster, own raft.EntryID) error {
-	l, err := newLink(c.Key)
+func requireNoMajority(ctx context.Context, c *identity, r *membership, own raft.EntryID) error {
+	l, err := newTransport(c.Key)
 	if err != nil {
 		return err
 	}
@@ -92,10 +92,10 @@ func requireNoMajority(ctx context.Context, c *card, r *roster, own raft.EntryID
 	l.cluster, l.id = c.Cluster, c.ID
 	running, names := map[uint64]bool{c.ID: true}, []string{}
 	for _, m := range r.Members {
-		var s standing
-		asking, cancel := context.WithTimeout(ctx, connectFor)
+		var s raftState
+		asking, cancel := context.WithTimeout(ctx, connectTimeout)
 		if m.ID != c.ID {
-			err = l.ask(asking, address{addr: m.Addr}, "/standing", struct{}{}, &s)
+			err = l.call(asking, address{addr: m.Addr}, "/standing", struct{}{}, &s)
 		}
 		switch cancel(); {
 		case m.ID == c.ID:
@@ -116,13 +116,13 @@ func requireNoMajority(ctx context.Context, c *card, r *roster, own raft.EntryID
 	return nil
 }
 
-// refound leaves a single server, which founds a cluster with the same key and address when it starts. If it is
+// resetToStandalone leaves a single server, which founds a cluster with the same key and address when it starts. If it is
 // interrupted, the folder is refused until it is recovered again.
-func refound(f Folders, db *storage.DB, old *card) error {
+func resetToStandalone(f Folders, db *storage.DB, old *identity) error {
 	if err := cmp.Or(db.Sync(), db.Reincarnate()); err != nil {
 		return err
 	}
-	if err := f.writeCard(&card{ID: newID(), Key: old.Key, Listen: old.Listen, Recovered: true, Replaces: old.Cluster}); err != nil {
+	if err := f.writeIdentity(&identity{ID: newID(), Key: old.Key, Listen: old.Listen, Recovered: true, Replaces: old.Cluster}); err != nil {
 		return err
 	}
 	return os.RemoveAll(f.own("log"))

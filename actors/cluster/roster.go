@@ -11,14 +11,14 @@ import (
 	"kith/actors/entity"
 )
 
-// A roster says who is in a cluster. It is a row of the store, and is only ever replaced as a whole, by an entry of the log.
-type roster struct {
-	Cluster     uint64    `json:"cluster"`            // the incarnation of the store; a restored one has another, and no cluster
-	Replaces    uint64    `json:"replaces,omitempty"` // the cluster from which it was recovered
-	Contract    uint32    `json:"contract"`           // the lowest entity.Contract that a member may have
-	Members     []member  `json:"members"`
-	Removed     []uint64  `json:"removed,omitempty"` // the last maxRemoved
-	Invitations []invited `json:"invitations,omitempty"`
+// A membership says who is in a cluster. It is a row of the store, and is only ever replaced as a whole, by an entry of the log.
+type membership struct {
+	Cluster     uint64             `json:"cluster"`            // the incarnation of the store; a restored one has another, and no cluster
+	Replaces    uint64             `json:"replaces,omitempty"` // the cluster from which it was recovered
+	Contract    uint32             `json:"contract"`           // the lowest entity.Contract that a member may have
+	Members     []member           `json:"members"`
+	Removed     []uint64           `json:"removed,omitempty"` // the last maxRemoved
+	Invitations []invitationRecord `json:"invitations,omitempty"`
 }
 
 // A member is a data folder: one that comes back empty is another member, because it has forgotten what it has promised.
@@ -29,8 +29,8 @@ type member struct {
 	Voter bool   `json:"voter"`
 }
 
-// invited is what the cluster keeps of an invitation.
-type invited struct {
+// invitationRecord is what the cluster keeps of an invitation.
+type invitationRecord struct {
 	Hash   []byte    `json:"hash"` // of its secret
 	Until  time.Time `json:"until"`
 	UsedBy uint64    `json:"used_by,omitempty"` // who may use it again, after a join that was interrupted
@@ -46,16 +46,16 @@ const (
 )
 
 // The names of the cluster's rows.
-const rosterRow, appliedRow = "roster", "applied"
+const membershipRow, appliedRow = "roster", "applied"
 
-// readRoster returns the roster of a store and the last entry that it has, or nil if the store is in no cluster.
-func readRoster(rows entity.Reader, incarnation uint64) (*roster, raft.EntryID, error) {
-	text, err := entity.ReadClusterRow(rows, rosterRow)
+// readMembership returns the roster of a store and the last entry that it has, or nil if the store is in no cluster.
+func readMembership(rows entity.Reader, incarnation uint64) (*membership, raft.EntryID, error) {
+	text, err := entity.ReadClusterRow(rows, membershipRow)
 	place, placeErr := entity.ReadClusterRow(rows, appliedRow)
 	if err = errors.Join(err, placeErr); err != nil || text == nil {
 		return nil, raft.EntryID{}, err
 	}
-	r, err := decodeRoster(text)
+	r, err := decodeMembership(text)
 	if err != nil || len(place) != 16 {
 		return nil, raft.EntryID{}, errors.New("the store's rows about its cluster are damaged")
 	}
@@ -65,35 +65,37 @@ func readRoster(rows entity.Reader, incarnation uint64) (*roster, raft.EntryID, 
 	return r, raft.EntryID{Index: binary.BigEndian.Uint64(place), Term: binary.BigEndian.Uint64(place[8:])}, nil
 }
 
-func placeRow(p raft.EntryID) entity.Write {
+func appliedWrite(p raft.EntryID) entity.Write {
 	return entity.ClusterRow(appliedRow, binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, p.Index), p.Term))
 }
 
-func (r *roster) text() []byte {
+func (r *membership) text() []byte {
 	text, _ := json.Marshal(r) // It cannot fail.
 	return text
 }
 
-func (r *roster) clone() *roster {
-	return &roster{r.Cluster, r.Replaces, r.Contract, slices.Clone(r.Members), slices.Clone(r.Removed), slices.Clone(r.Invitations)}
+func (r *membership) clone() *membership {
+	return &membership{r.Cluster, r.Replaces, r.Contract, slices.Clone(r.Members), slices.Clone(r.Removed), slices.Clone(r.Invitations)}
 }
 
 // find returns a member, or nil.
-func (r *roster) find(is func(member) bool) *member {
+func (r *membership) find(is func(member) bool) *member {
 	if i := slices.IndexFunc(r.Members, is); i >= 0 {
 		return &r.Members[i]
 	}
 	return nil
 }
 
-func (r *roster) byID(id uint64) *member { return r.find(func(m member) bool { return m.ID == id }) }
+func (r *membership) byID(id uint64) *member {
+	return r.find(func(m member) bool { return m.ID == id })
+}
 
-func (r *roster) byName(name string) *member {
+func (r *membership) byName(name string) *member {
 	return r.find(func(m member) bool { return m.Name == name })
 }
 
 // ids returns the members with a vote, or those without.
-func (r *roster) ids(voters bool) (ids []uint64) {
+func (r *membership) ids(voters bool) (ids []uint64) {
 	for _, m := range r.Members {
 		if m.Voter == voters {
 			ids = append(ids, m.ID)
@@ -103,24 +105,24 @@ func (r *roster) ids(voters bool) (ids []uint64) {
 }
 
 // spare returns by how many the voters of whom something is true are more than a majority; negative: they are none.
-func (r *roster) spare(is func(id uint64) bool) int {
+func (r *membership) spare(is func(id uint64) bool) int {
 	voters := r.ids(true)
 	majority := len(voters)/2 + 1
 	return len(slices.DeleteFunc(voters, func(id uint64) bool { return !is(id) })) - majority
 }
 
-func (r *roster) without(id uint64) *roster {
+func (r *membership) without(id uint64) *membership {
 	next := r.clone()
 	next.Members = slices.DeleteFunc(next.Members, func(m member) bool { return m.ID == id })
 	next.Removed = append(next.Removed[max(0, len(next.Removed)+1-maxRemoved):], id)
 	return next
 }
 
-// decodeRoster returns nil for no text.
-func decodeRoster(text []byte) (*roster, error) {
+// decodeMembership returns nil for no text.
+func decodeMembership(text []byte) (*membership, error) {
 	if len(text) == 0 {
 		return nil, nil
 	}
-	r := &roster{}
+	r := &membership{}
 	return r, json.Unmarshal(text, r)
 }

@@ -18,33 +18,33 @@ type router struct {
 	id   uint64        // drawn at each start, so that answers from before it find no call
 	seen atomic.Uint64 // the last entry that this node has passed on
 
-	mu     sync.Mutex // guards what is below; held while a line is used
-	first  uint64     // the number of open[0]
-	open   []order    // the first one is not answered
-	line   line       // nil: there is no leader
-	closed bool       // commands are refused
-	again  uint64     // how many were sent more than once
+	mu     sync.Mutex    // guards what is below; held while a line is used
+	first  uint64        // the number of open[0]
+	open   []pendingCall // the first one is not answered
+	conn   leaderConn    // nil: there is no leader
+	closed bool          // commands are refused
+	resent uint64        // how many were sent more than once
 }
 
-type order struct {
+type pendingCall struct {
 	call *entity.Call // nil: it is answered
 	done func(entity.Result)
 	seen uint64 // the router's, when it came
 	sent bool
 }
 
-// A line takes commands to the leader, in order. If it loses one, it loses all later ones. send must not block.
-type line interface {
+// A leaderConn takes commands to the leader, in order. If it loses one, it loses all later ones. send must not block.
+type leaderConn interface {
 	send(call *entity.Call, t host.CallID, seen uint64)
 }
 
-// maxOrders bounds the commands from the oldest open one on. Twice what a leader accepts.
-const maxOrders = 128 << 10
+// maxPendingCalls bounds the commands from the oldest open one on. Twice what a leader accepts.
+const maxPendingCalls = 128 << 10
 
 var (
-	errCutOff  = entity.Errorf(entity.Overloaded, "this server cannot reach the others of its cluster; try again with the same request_id")
-	errUnknown = entity.Errorf(entity.Unknown, "this server has lost the others of its cluster, so it does not know whether this was done; try again with the same request_id")
-	errCrowded = entity.Errorf(entity.Overloaded, "the server is overloaded; try again with the same request_id")
+	errIsolated   = entity.Errorf(entity.Overloaded, "this server cannot reach the others of its cluster; try again with the same request_id")
+	errUnknown    = entity.Errorf(entity.Unknown, "this server has lost the others of its cluster, so it does not know whether this was done; try again with the same request_id")
+	errOverloaded = entity.Errorf(entity.Overloaded, "the server is overloaded; try again with the same request_id")
 )
 
 // submit returns an error instead of calling done if it does not take the command.
@@ -53,34 +53,34 @@ func (r *router) submit(call *entity.Call, done func(entity.Result)) *entity.Err
 	defer r.mu.Unlock()
 	switch {
 	case r.closed:
-		return errCutOff
-	case len(r.open) >= maxOrders:
-		return errCrowded
+		return errIsolated
+	case len(r.open) >= maxPendingCalls:
+		return errOverloaded
 	}
-	r.open = append(r.open, order{call: call, done: done, seen: r.seen.Load()})
+	r.open = append(r.open, pendingCall{call: call, done: done, seen: r.seen.Load()})
 	r.send(len(r.open) - 1)
 	return nil
 }
 
 // send sends an open command, if there is a line. r.mu is held.
 func (r *router) send(i int) {
-	if o := &r.open[i]; r.line != nil && o.call != nil {
+	if o := &r.open[i]; r.conn != nil && o.call != nil {
 		if o.sent {
-			r.again++
+			r.resent++
 		}
 		o.sent = true
-		r.line.send(o.call, host.CallID{Router: r.id, Number: r.first + uint64(i)}, o.seen)
+		r.conn.send(o.call, host.CallID{Router: r.id, Number: r.first + uint64(i)}, o.seen)
 	}
 }
 
 // attach sends all open commands over a new line, unless that has ended meanwhile.
-func (r *router) attach(l line, ended func() bool) {
+func (r *router) attach(l leaderConn, ended func() bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if ended() {
 		return
 	}
-	r.line = l
+	r.conn = l
 	for i := range r.open {
 		r.send(i)
 	}
@@ -90,21 +90,21 @@ func (r *router) attach(l line, ended func() bool) {
 func (r *router) detach() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.line = nil
+	r.conn = nil
 }
 
 // claim adds their callers to the notices of an entry that answer commands of this node.
 func (r *router) claim(e *entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for i := range e.bulletin.Calls {
-		n := &e.bulletin.Calls[i]
+	for i := range e.results.Calls {
+		n := &e.results.Calls[i]
 		at := n.ID.Number - r.first
 		if n.ID.Router != r.id || at >= uint64(len(r.open)) || r.open[at].call == nil {
 			continue
 		}
 		o := r.open[at]
-		r.open[at], n.Done, n.To = order{}, o.done, o.call.To
+		r.open[at], n.Done, n.To = pendingCall{}, o.done, o.call.To
 		if reply, encoded := e.replies[n.ID.Number]; encoded && n.Result.Err == nil {
 			if n.Result.Reply = o.call.Method.NewReply(); n.Result.Reply.(entity.Message).UnmarshalVT(reply) != nil {
 				n.Result.Reply, n.Result.Err = nil, entity.Errorf(entity.Unknown, "it was done, but this server cannot read the reply")
@@ -120,7 +120,7 @@ func (r *router) claim(e *entry) {
 // overtaken by those that its client repeats.
 func (r *router) refuse(closed bool) {
 	r.mu.Lock()
-	var failed []order
+	var failed []pendingCall
 	if r.closed = closed; closed {
 		failed, r.open, r.first = r.open, nil, r.first+uint64(len(r.open))
 	}
@@ -131,7 +131,7 @@ func (r *router) refuse(closed bool) {
 		case o.sent:
 			o.done(entity.Result{Err: errUnknown})
 		default:
-			o.done(entity.Result{Err: errCutOff})
+			o.done(entity.Result{Err: errIsolated})
 		}
 	}
 }
@@ -140,5 +140,5 @@ func (r *router) refuse(closed bool) {
 func (r *router) state() (open int, attached bool, again uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return len(r.open), r.line != nil, r.again
+	return len(r.open), r.conn != nil, r.resent
 }

@@ -38,8 +38,8 @@ type Settings struct {
 // DefaultSettings returns the settings of a single server.
 func DefaultSettings() Settings { return Settings{Voters: 3, KeptLogBytes: 256 << 20} }
 
-// leastLogBytes is a second of a hundred messages. With less, running nodes would need copies.
-const leastLogBytes = 64 << 10
+// minLogBytes is a second of a hundred messages. With less, running nodes would need copies.
+const minLogBytes = 64 << 10
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
@@ -52,7 +52,7 @@ func (s Settings) Check() error {
 	if s.Voters != 3 && s.Voters != 5 {
 		errs = append(errs, errors.New("cluster.voters is 3 or 5: an even number survives no more losses than the odd one below it"))
 	}
-	if s.KeptLogBytes < leastLogBytes {
+	if s.KeptLogBytes < minLogBytes {
 		errs = append(errs, errors.New("cluster.kept_log_bytes is at least 64KiB"))
 	}
 	switch {
@@ -89,4 +89,4 @@ func (s Settings) name() string {
 	return cmp.Or(s.Name, validName.FindString(machine), "node")
 }
 
-func (s Settings) founds() bool { return s.Founder != "" && s.Founder == s.name() }
+func (s Settings) isFounder() bool { return s.Founder != "" && s.Founder == s.name() }

@@ -12,10 +12,10 @@ import (
 // that late. So each call names the last entry that its node had passed on, and is refused if a later one has signed its device
 // out. By the time the caller learns that, their node knows it too.
 
-// signOuts has the latest ones that this node has applied. Its zero value knows none.
-type signOuts struct {
-	ousts func(*entity.Event) func(device string) bool
-	last  atomic.Uint64 // the entry of the newest
+// signOutLog has the latest ones that this node has applied. Its zero value knows none.
+type signOutLog struct {
+	signedOut func(*entity.Event) func(device string) bool
+	last      atomic.Uint64 // the entry of the newest
 
 	mu     sync.Mutex // guards latest
 	latest []signOut  // by entry
@@ -30,13 +30,13 @@ type signOut struct {
 // maxSignOuts bounds those that are remembered, and so what one call can cost. A node that is 5 s behind takes no more calls.
 const maxSignOuts = 8192
 
-var errOvertaken = entity.Errorf(entity.Overloaded, "this server was behind the others of its cluster; try again with the same request_id")
+var errStaleSession = entity.Errorf(entity.Overloaded, "this server was behind the others of its cluster; try again with the same request_id")
 
-// note is called before the rows of an entry can be read.
-func (s *signOuts) note(index uint64, b *host.CommitResults) {
-	for i := 0; i < len(b.Calls) && s.ousts != nil; i++ {
+// record is called before the rows of an entry can be read.
+func (s *signOutLog) record(index uint64, b *host.CommitResults) {
+	for i := 0; i < len(b.Calls) && s.signedOut != nil; i++ {
 		for _, e := range b.Calls[i].Events {
-			if ends := s.ousts(e); ends != nil {
+			if ends := s.signedOut(e); ends != nil {
 				s.mu.Lock()
 				s.latest = append(s.latest[max(0, len(s.latest)+1-maxSignOuts):], signOut{index, e.Ref, ends})
 				s.last.Store(index)
@@ -47,7 +47,7 @@ func (s *signOuts) note(index uint64, b *host.CommitResults) {
 }
 
 // since reports whether the caller's device was signed out after an entry.
-func (s *signOuts) since(seen uint64, caller entity.Caller) bool {
+func (s *signOutLog) since(seen uint64, caller entity.Caller) bool {
 	if s.last.Load() <= seen {
 		return false
 	}
@@ -66,7 +66,7 @@ func (g *group) guard(call *entity.Call, done func(entity.Result)) func(entity.R
 	seen := g.router.seen.Load()
 	return func(r entity.Result) {
 		if r.Err == nil && g.machine.signOuts.since(seen, call.Caller) {
-			r.Reply, r.Err = nil, errOvertaken
+			r.Reply, r.Err = nil, errStaleSession
 		}
 		done(r)
 	}

@@ -54,12 +54,12 @@ func simulate(t *testing.T, o rafttest.Options, steps int, active mutant.ID) (di
 // Found implements rafttest.App.
 func (s *simulation) Found(db *storage.DB, m rafttest.Members) error {
 	s.incarnation = db.Incarnation()
-	return errors.Join(s.cluster.Found(db), db.Commit([]entity.Write{entity.ClusterRow(rosterRow, s.roster(m).text()), placeRow(raft.First)}))
+	return errors.Join(s.cluster.Found(db), db.Commit([]entity.Write{entity.ClusterRow(membershipRow, s.membership(m).text()), appliedWrite(raft.First)}))
 }
 
 // Read implements rafttest.App.
 func (s *simulation) Read(db *storage.DB) (raft.EntryID, rafttest.Members, error) {
-	r, applied, err := readRoster(db, db.Incarnation())
+	r, applied, err := readMembership(db, db.Incarnation())
 	if r == nil {
 		return applied, rafttest.Members{}, cmp.Or(err, errors.New("the store is in no cluster"))
 	}
@@ -68,12 +68,12 @@ func (s *simulation) Read(db *storage.DB) (raft.EntryID, rafttest.Members, error
 
 // Encode implements rafttest.App.
 func (s *simulation) Encode(m rafttest.Members) []byte {
-	data, _ := (&entry{roster: s.roster(m)}).encode() // Only replies and events can fail.
+	data, _ := (&entry{membership: s.membership(m)}).encode() // Only replies and events can fail.
 	return data
 }
 
-func (s *simulation) roster(m rafttest.Members) *roster {
-	r := &roster{Cluster: s.incarnation, Contract: entity.Contract}
+func (s *simulation) membership(m rafttest.Members) *membership {
+	r := &membership{Cluster: s.incarnation, Contract: entity.Contract}
 	for _, id := range m.Voters {
 		r.Members = append(r.Members, member{ID: id, Voter: true})
 	}

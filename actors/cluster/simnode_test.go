@@ -22,12 +22,12 @@ type simNode struct {
 	s    *simulation
 	host *sim.Node
 
-	machine  machine
-	router   router
-	courier  courier
-	errands  []errand
-	carrier  *rafttest.Task
-	applying raft.Entry
+	machine   stateMachine
+	router    router
+	publisher publisher
+	jobs      []publishJob
+	carrier   *rafttest.Task
+	applying  raft.Entry
 
 	part   raft.Status // as steer knows it
 	term   *simTerm    // nil: it does not lead
@@ -40,12 +40,12 @@ func (s *simulation) Start(at *rafttest.Node) (_ raft.StateMachine, err error) {
 	if n.host, err = s.cluster.Start(at.DB, n); err != nil {
 		return nil, err
 	}
-	_, applied, err := readRoster(at.DB, s.incarnation)
+	_, applied, err := readMembership(at.DB, s.incarnation)
 	n.router.id = at.Rand.Uint64() | 1
 	n.machine.db, n.machine.router, n.machine.replica, n.machine.applied = at.DB, n.router.id, n.host.Replica, n.applied
-	n.courier = courier{replica: n.host.Replica, router: &n.router, index: applied.Index}
-	n.carrier, at.Changed, at.Ended, s.nodes[at.ID] = at.Go(n.carry), n.steer, n.host.End, n
-	n.checkTouch(at.Now())
+	n.publisher = publisher{replica: n.host.Replica, router: &n.router, index: applied.Index}
+	n.carrier, at.Changed, at.Ended, s.nodes[at.ID] = at.Go(n.publish), n.runRoles, n.host.End, n
+	n.checkLeaderContact(at.Now())
 	return n, err
 }
 
@@ -58,11 +58,11 @@ func (n *simNode) Submit(call *entity.Call, done func(entity.Result)) *entity.Er
 func (n *simNode) Confirm(done func(bool)) {
 	n.After(0, func() {
 		n.Member.ReadIndex(func(sure bool) { n.After(0, func() { done(sure) }) })
-		n.Stir()
+		n.Wake()
 	})
 }
 
-func (n *simNode) Idle() bool { return len(n.errands) == 0 }
+func (n *simNode) Idle() bool { return len(n.jobs) == 0 }
 
 func (n *simNode) Apply(e raft.Entry) error {
 	n.applying = e
@@ -76,31 +76,31 @@ func (n *simNode) applied(index uint64, e *entry) {
 		t.host.Applied(n.host)
 	}
 	if n.s.mutant == eventsLost && n.applying.Term < n.Member.Status().Term {
-		for i := range e.bulletin.Calls {
-			e.bulletin.Calls[i].Events = nil
+		for i := range e.results.Calls {
+			e.results.Calls[i].Events = nil
 		}
 	}
-	n.errand(errand{index: index, entry: e})
+	n.enqueue(publishJob{index: index, entry: e})
 }
 
-func (n *simNode) errand(e errand) {
-	n.errands = append(n.errands, e)
+func (n *simNode) enqueue(e publishJob) {
+	n.jobs = append(n.jobs, e)
 	n.carrier.Wake()
 }
 
-func (n *simNode) carry(t *rafttest.Task) {
+func (n *simNode) publish(t *rafttest.Task) {
 	for t.Wait() {
-		for len(n.errands) > 0 && t.Sleep(n.Moment()) {
-			n.courier.take(n.errands[0])
-			n.errands = n.errands[1:]
+		for len(n.jobs) > 0 && t.Sleep(n.SchedulingDelay()) {
+			n.publisher.take(n.jobs[0])
+			n.jobs = n.jobs[1:]
 		}
 	}
 }
 
-// simAwayAfter is awayAfter, for faults that last three seconds at most.
+// simAwayAfter is downTimeout, for faults that last three seconds at most.
 const simAwayAfter = 1500 * time.Millisecond
 
-func (n *simNode) checkTouch(touched time.Duration) {
+func (n *simNode) checkLeaderContact(touched time.Duration) {
 	if _, attached, _ := n.router.state(); attached {
 		touched = n.Now()
 	}
@@ -109,10 +109,10 @@ func (n *simNode) checkTouch(touched time.Duration) {
 			n.Counts["nodes that sent their clients away"]++
 		}
 	}
-	n.After(pulseEvery, func() { n.checkTouch(touched) })
+	n.After(heartbeatInterval, func() { n.checkLeaderContact(touched) })
 }
 
-func (n *simNode) steer() {
+func (n *simNode) runRoles() {
 	s := n.Member.Status()
 	if s.Applied = (raft.EntryID{}); s == n.part {
 		return
@@ -130,14 +130,14 @@ func (n *simNode) steer() {
 	}
 }
 
-func (n *simNode) attach(index uint64, l line, ended func() bool) {
+func (n *simNode) attach(index uint64, l leaderConn, ended func() bool) {
 	if n.s.mutant == outOfOrder {
-		l = &backwards{line: l, n: n}
+		l = &reversingConn{leaderConn: l, n: n}
 	}
 	if n.s.mutant == attachesEarly {
 		index = 0
 	}
-	n.errand(errand{index: index, do: func() { n.router.attach(l, ended) }})
+	n.enqueue(publishJob{index: index, do: func() { n.router.attach(l, ended) }})
 }
 
 // A simTerm is the time in which a node leads.
@@ -145,7 +145,7 @@ type simTerm struct {
 	n         *simNode
 	number    uint64
 	host      *sim.Term
-	reception reception
+	proposer  proposer
 	committer *rafttest.Task
 	open      bool         // its entities have begun to run
 	proposed  []byte       // the data of its last entry
@@ -154,7 +154,7 @@ type simTerm struct {
 
 func (n *simNode) lead(number uint64) {
 	t := &simTerm{n: n, number: number}
-	t.reception = reception{registry: n.host.Registry, propose: t.propose, signal: func([]*entity.Event) {}, signOuts: &n.machine.signOuts, runner: t}
+	t.proposer = proposer{registry: n.host.Registry, propose: t.propose, signal: func([]*entity.Event) {}, signOuts: &n.machine.signOuts, runner: t}
 	t.committer = n.Go(t.commit)
 	t.host = n.host.Lead(number, t.committer.Wake)
 	n.term, n.s.terms[number] = t, t
@@ -163,8 +163,8 @@ func (n *simNode) lead(number uint64) {
 func (t *simTerm) commit(task *rafttest.Task) {
 	n := t.n
 	var err error
-	if t.open, err = t.host.Open(&t.reception); t.open {
-		n.attach(n.Member.Status().Applied.Index, &t.reception, func() bool { return n.term != t })
+	if t.open, err = t.host.Open(&t.proposer); t.open {
+		n.attach(n.Member.Status().Applied.Index, &t.proposer, func() bool { return n.term != t })
 		for err = t.host.Commit(); err == nil && task.Wait(); {
 			err = t.host.Commit()
 		}
@@ -186,7 +186,7 @@ func (t *simTerm) propose(e *entry) (err error) {
 		over, err = true, result
 		t.committer.Wake()
 	})
-	for t.n.Stir(); !over; {
+	for t.n.Wake(); !over; {
 		if !t.committer.Wait() {
 			return raft.ErrLost
 		}
@@ -195,14 +195,14 @@ func (t *simTerm) propose(e *entry) (err error) {
 }
 
 // SubmitWithID checks a call that was decoded, and orders the original, by which the oracle knows it.
-func (t *simTerm) SubmitWithID(call *entity.Call, ticket host.CallID) {
+func (t *simTerm) SubmitWithID(call *entity.Call, callID host.CallID) {
 	if sent := t.arriving; sent != nil {
 		if call.Method != sent.Method || call.To != sent.To || call.Caller != sent.Caller || call.RequestID != sent.RequestID || !proto.Equal(call.Req, sent.Req) {
 			t.n.Fail("the call %+v has arrived as %+v", sent, call)
 		}
 		call = sent
 	}
-	t.host.SubmitWithID(call, ticket)
+	t.host.SubmitWithID(call, callID)
 }
 
 func (t *simTerm) Refuse(_ host.CallID, why *entity.Error) {
@@ -214,8 +214,8 @@ func (t *simTerm) Refuse(_ host.CallID, why *entity.Error) {
 type simStream struct {
 	from    *simNode
 	to      *simTerm // nil until the leader has accepted it
-	in      *intake
-	waiting []ticketed
+	in      *callStream
+	waiting []callFrame
 	broken  bool // nothing more arrives
 }
 
@@ -226,21 +226,21 @@ const breakOneIn = 60
 func (n *simNode) dial() {
 	s, leader, term := &simStream{from: n}, n.s.nodes[n.part.Leader], n.part.Term
 	n.stream = s
-	n.World.After(n.Latency(), func() { s.accept(leader, term) })
+	n.Sim.After(n.Latency(), func() { s.accept(leader, term) })
 }
 
 // accept is readCalls.
 func (s *simStream) accept(leader *simNode, term uint64) {
 	n := s.from
-	if s.to = leader.term; !leader.Runs() || s.to == nil || !s.to.open || s.to.number != term || !n.Reaches(n.ID, leader.ID) || !n.Reaches(leader.ID, n.ID) {
+	if s.to = leader.term; !leader.Running() || s.to == nil || !s.to.open || s.to.number != term || !n.Reaches(n.ID, leader.ID) || !n.Reaches(leader.ID, n.ID) {
 		s.redial()
 		return
 	}
 	if n.s.mutant == forgetsStream {
-		s.to.reception.intakes = nil
+		s.to.proposer.streams = nil
 	}
-	if s.in = s.to.reception.takeOver(n.router.id, s.end); s.in == nil {
-		n.World.After(time.Millisecond, func() { s.accept(leader, term) })
+	if s.in = s.to.proposer.takeOver(n.router.id, s.end); s.in == nil {
+		n.Sim.After(time.Millisecond, func() { s.accept(leader, term) })
 		return
 	}
 	index := leader.Member.Status().Applied.Index
@@ -251,7 +251,7 @@ func (s *simStream) accept(leader *simNode, term uint64) {
 func (s *simStream) end() {
 	if !s.broken {
 		s.broken = true
-		s.to.n.After(s.from.Moment(), func() { s.to.reception.leave(s.in) })
+		s.to.n.After(s.from.SchedulingDelay(), func() { s.to.proposer.leave(s.in) })
 		s.redial()
 	}
 }
@@ -266,7 +266,7 @@ func (s *simStream) redial() {
 		n.stream = nil
 		n.router.detach()
 		part := n.part
-		n.After(n.Within(pollEvery), func() {
+		n.After(n.RandDuration(pollInterval), func() {
 			if n.stream == nil && n.part == part {
 				n.dial()
 			}
@@ -275,10 +275,10 @@ func (s *simStream) redial() {
 }
 
 func (s *simStream) send(call *entity.Call, t host.CallID, seen uint64) {
-	if s.waiting = append(s.waiting, ticketed{call, t.Number, seen}); len(s.waiting) == 1 {
+	if s.waiting = append(s.waiting, callFrame{call, t.Number, seen}); len(s.waiting) == 1 {
 		s.deliver(s.from.Latency())
 	}
-	if n := s.from; n.Stormy() && n.OneIn(breakOneIn) {
+	if n := s.from; n.FaultsActive() && n.OneIn(breakOneIn) {
 		n.Counts["streams given up"]++
 		s.redial()
 	}
@@ -289,31 +289,31 @@ func (s *simStream) deliver(after time.Duration) {
 	s.to.n.After(after, func() {
 		switch {
 		case s.broken:
-		case s.to.n.term != s.to, n.Stormy() && n.OneIn(breakOneIn):
+		case s.to.n.term != s.to, n.FaultsActive() && n.OneIn(breakOneIn):
 			n.Counts["streams broken"]++
 			s.end()
 		case !n.Reaches(n.ID, s.to.n.ID):
-			s.deliver(n.Within(200 * time.Millisecond))
+			s.deliver(n.RandDuration(200 * time.Millisecond))
 		default:
 			frame, err := s.waiting[0].appendTo(nil)
 			s.to.arriving = s.waiting[0].call
-			n.Check(errors.Join(err, s.to.reception.order(s.in, n.router.id, frame)))
+			n.Check(errors.Join(err, s.to.proposer.submitFrame(s.in, n.router.id, frame)))
 			if s.to.arriving, s.waiting = nil, s.waiting[1:]; len(s.waiting) > 0 {
-				s.deliver(n.Moment())
+				s.deliver(n.SchedulingDelay())
 			}
 		}
 	})
 }
 
-// backwards is a line with a bug: of the commands that it gets at once, it sends the last one first.
-type backwards struct {
-	line
+// reversingConn is a line with a bug: of the commands that it gets at once, it sends the last one first.
+type reversingConn struct {
+	leaderConn
 	n    *simNode
 	held []func()
 }
 
-func (b *backwards) send(call *entity.Call, t host.CallID, seen uint64) {
-	b.held = append(b.held, func() { b.line.send(call, t, seen) })
+func (b *reversingConn) send(call *entity.Call, t host.CallID, seen uint64) {
+	b.held = append(b.held, func() { b.leaderConn.send(call, t, seen) })
 	b.n.After(0, func() {
 		last := len(b.held) - 1
 		b.held[last]()

@@ -55,9 +55,9 @@ func (n *Node) status(asks bool) Status {
 		s.Verdict = "This is a single server. It stops if its machine does."
 		return s
 	}
-	r, running := g.machine.roster.Load(), g.alive
+	r, running := g.machine.membership.Load(), g.alive
 	if asks {
-		running = g.rollCall(append(r.ids(true), r.ids(false)...))
+		running = g.probeMembers(append(r.ids(true), r.ids(false)...))
 	}
 	own := g.member.Status()
 	if s.Term, s.Spare = own.Term, r.spare(running); own.Leader != 0 {
@@ -65,33 +65,33 @@ func (n *Node) status(asks bool) Status {
 	}
 	newest := uint64(0)
 	for _, m := range r.Members {
-		if p := g.pulseOf(m.ID); p != nil {
+		if p := g.heartbeatOf(m.ID); p != nil {
 			newest = max(newest, p.Applied)
 		}
 	}
 	for _, m := range r.Members {
 		s.Nodes = append(s.Nodes, g.statusOf(m, running(m.ID), own.Leader, newest))
 	}
-	s.Verdict, s.Warnings = s.verdict(len(r.ids(true))), s.warnings(g.pulse.Load())
+	s.Verdict, s.Warnings = s.verdict(len(r.ids(true))), s.warnings(g.heartbeat.Load())
 	catchesUp := func(n NodeStatus) bool { return n.Running && n.Role != "learner" && (!n.Ready || !n.HasFiles) }
 	if asks && s.Spare > 0 && s.Leader != "" && slices.ContainsFunc(s.Nodes, catchesUp) {
 		s.Spare, s.Verdict = 0, "A node is still catching up with messages or files. Stop no other one until it has."
 	}
-	if g.hasRival() {
+	if g.seesForeignCluster() {
 		s.Warnings = slices.Insert(s.Warnings, 0, "Nodes from before and after a recovery or a restore are both running. Stop the older ones at once, and replace no node until then: people may be writing to both.")
 	}
 	return s
 }
 
-// hasRival reports whether a node with this cluster's key is running in another one.
-func (g *group) hasRival() bool {
+// seesForeignCluster reports whether a node with this cluster's key is running in another one.
+func (g *group) seesForeignCluster() bool {
 	for _, p := range *g.peers.Load() {
 		if err := p.failure.Load(); err != nil && statusOf(*err) == http.StatusPreconditionFailed {
 			return true
 		}
 	}
-	called := g.rival.Load()
-	return called != nil && time.Since(*called) < awayAfter
+	called := g.foreignClusterSeen.Load()
+	return called != nil && time.Since(*called) < downTimeout
 }
 
 func (g *group) statusOf(m member, running bool, leader, newest uint64) NodeStatus {
@@ -101,7 +101,7 @@ func (g *group) statusOf(m member, running bool, leader, newest uint64) NodeStat
 	} else if m.Voter {
 		s.Role = "voter"
 	}
-	pulse := g.pulse.Load()
+	heartbeat := g.heartbeat.Load()
 	if p := g.peer(m.ID); p != nil {
 		if !s.Running {
 			s.AwayMs = max(1, p.silence().Milliseconds())
@@ -109,14 +109,14 @@ func (g *group) statusOf(m member, running bool, leader, newest uint64) NodeStat
 		if err := p.failure.Load(); err != nil {
 			s.Problem = (*err).Error()
 		}
-		h := p.heard.Load()
+		h := p.lastHeartbeat.Load()
 		if h == nil {
 			return s
 		}
-		pulse, s.AheadMs = &h.Heartbeat, h.ahead.Milliseconds()
+		heartbeat, s.AheadMs = &h.Heartbeat, h.ahead.Milliseconds()
 	}
-	s.Ready, s.Behind = pulse.Ready && s.Running, newest-min(newest, pulse.Applied)
-	s.Version, s.DiskLow, s.NodeInfo = pulse.Version, pulse.DiskLow, pulse.NodeInfo
+	s.Ready, s.Behind = heartbeat.Ready && s.Running, newest-min(newest, heartbeat.Applied)
+	s.Version, s.DiskLow, s.NodeInfo = heartbeat.Version, heartbeat.DiskLow, heartbeat.NodeInfo
 	return s
 }
 
@@ -203,7 +203,7 @@ func (c collector) Collect(to chan<- prometheus.Metric) {
 		put("clock_ahead_seconds", "How far the clock of a node's machine is ahead of this one's.", float64(n.AheadMs)/1000, n.Name)
 		put("store_differs", "1 if the store of a node has differed from this one's.", one[n.Differs], n.Name)
 		put("settings_differ", "1 while the tenants, policies, keys or assistants of a node differ from this one's.",
-			one[n.Ready && n.Settings != g.pulse.Load().Settings], n.Name)
+			one[n.Ready && n.Settings != g.heartbeat.Load().Settings], n.Name)
 	}
 }
 

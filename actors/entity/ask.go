@@ -21,7 +21,7 @@ import (
 func Ask[Resp proto.Message](v Viewer, req Message) (reply Resp, err error) {
 	q := v.view().ask(req)
 	if tx := v.view().tx; tx != nil && !q.answered {
-		panic(asking{q})
+		panic(askAbort{q})
 	}
 	if q.err != nil {
 		return reply, q.err
@@ -33,7 +33,7 @@ func Ask[Resp proto.Message](v Viewer, req Message) (reply Resp, err error) {
 // the requests.
 func AskAll[Resp proto.Message, Req Message](v Viewer, reqs []Req) []Answer[Resp] {
 	all := make([]Answer[Resp], len(reqs))
-	var open asking
+	var open askAbort
 	for i, req := range reqs {
 		q := v.view().ask(req)
 		all[i].Err = q.err
@@ -89,8 +89,8 @@ func (a Answers) Add(questions []*PendingAsk) {
 	}
 }
 
-// asking is the panic that aborts a Step until its questions are answered.
-type asking []*PendingAsk
+// askAbort is the panic that aborts a Step until its questions are answered.
+type askAbort []*PendingAsk
 
 // ask returns a question. In a query it is answered at once; in a command it is answered if
 // the answer came before this run of the Step.
@@ -99,11 +99,11 @@ func (v *View) ask(req Message) *PendingAsk {
 	if m == nil || !m.ReadOnly() || m.On == pb.Kind_OUTSIDE && v.tx == nil {
 		panic(fmt.Sprintf("entity: %s cannot be asked here", req.ProtoReflect().Descriptor().Name()))
 	}
-	if v.inquiry == nil {
-		v.inquiry = &inquiry{asks: QueryAsks.Of(v.policy)} // Most commands ask nothing.
+	if v.query == nil {
+		v.query = &queryState{asks: QueryAsks.Of(v.policy)} // Most commands ask nothing.
 	}
-	if v.inquiry.asks--; v.inquiry.asks < 0 {
-		panic(tooMuch{"queries asked"})
+	if v.query.asks--; v.query.asks < 0 {
+		panic(limitExceeded{"queries asked"})
 	}
 	q := &PendingAsk{Method: m, Caller: v.caller, Req: req}
 	to, refusal := m.target(&Call{Method: m, Caller: v.caller, Req: req}, v.reg.secret)
@@ -113,18 +113,18 @@ func (v *View) ask(req Message) *PendingAsk {
 		q.Answer(nil, refusal)
 	case v.tx == nil:
 		asked := v.reg.query(v.reader(), to, v.caller, v.policy)
-		asked.now, asked.inquiry = v.now, v.inquiry
-		if read := v.inquiry.read[to]; read != nil {
+		asked.now, asked.query = v.now, v.query
+		if read := v.query.read[to]; read != nil {
 			asked.rows = read
 		}
 		reply, err := answer(m, asked, req)
-		v.inquiry.keep(to, asked.rows.(*durable))
+		v.query.cache(to, asked.rows.(*queryCache))
 		q.Answer(reply, Public(err))
 	case to == v.ref:
 		panic(fmt.Sprintf("entity: an entity asks itself for %s, but the durable view lacks what it has just written; "+
 			"call the function behind the query instead", m.Name))
 	default:
-		return v.tx.recall(q)
+		return v.tx.answeredAsk(q)
 	}
 	return q
 }
@@ -136,22 +136,22 @@ func Once[K comparable, T any](viewer Viewer, key K, compute func() T) T {
 	if v.tx != nil {
 		return compute()
 	}
-	if known, is := v.inquiry.once[key]; is {
+	if known, is := v.query.once[key]; is {
 		return known.(T)
 	}
 	result := compute()
-	if v.inquiry.once == nil {
-		v.inquiry.once = map[any]any{}
+	if v.query.once == nil {
+		v.query.once = map[any]any{}
 	}
-	v.inquiry.once[key] = result
+	v.query.once[key] = result
 	return result
 }
 
-// recall returns the answered question, if an earlier run of the Step has asked it.
-func (tx *Tx) recall(q *PendingAsk) *PendingAsk {
+// answeredAsk returns the answered question, if an earlier run of the Step has asked it.
+func (tx *Tx) answeredAsk(q *PendingAsk) *PendingAsk {
 	body, err := q.Req.MarshalVT()
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	q.key = q.Method.Name + "\x00" + string(body)
 	if known := tx.answers[q.key]; known != nil {
@@ -159,7 +159,7 @@ func (tx *Tx) recall(q *PendingAsk) *PendingAsk {
 	}
 	if tx.Mutant(mutant.DraftKept) {
 		for key, s := range tx.local {
-			tx.memory.remember(key, s)
+			tx.memory.cacheRow(key, s)
 		}
 	}
 	return q
@@ -170,7 +170,7 @@ func (tx *Tx) recall(q *PendingAsk) *PendingAsk {
 func answer(m *Method, v *View, req Message) (reply proto.Message, err error) {
 	defer func() {
 		p := recover()
-		if f, ok := p.(fault); ok && Public(f.error).Code == Damaged {
+		if f, ok := p.(storageFault); ok && Public(f.error).Code == Damaged {
 			err = f.error
 		} else if p != nil {
 			panic(p)
@@ -180,35 +180,35 @@ func answer(m *Method, v *View, req Message) (reply proto.Message, err error) {
 }
 
 const (
-	// maxRead is the number of entities whose rows a query keeps. 1,000: 5 MB with their last
+	// maxCachedEntities is the number of entities whose rows a query keeps. 1,000: 5 MB with their last
 	// events.
-	maxRead = 1000
+	maxCachedEntities = 1000
 
-	// maxReadEvent is the largest last event that is kept, in bytes. Most messages are smaller.
-	maxReadEvent = 1 << 10
+	// maxCachedEventBytes is the largest last event that is kept, in bytes. Most messages are smaller.
+	maxCachedEventBytes = 1 << 10
 )
 
-// keep keeps the rows that were read of an entity, for the next query to it: a list first
+// cache keeps the rows that were read of an entity, for the next query to it: a list first
 // looks at every conversation, and then shows some of them.
-func (q *inquiry) keep(of Ref, read *durable) {
-	if len(q.read) >= maxRead || len(read.last.val) > maxReadEvent {
+func (q *queryState) cache(of Ref, read *queryCache) {
+	if len(q.read) >= maxCachedEntities || len(read.last.val) > maxCachedEventBytes {
 		return
 	}
 	if q.read == nil {
-		q.read = map[Ref]*durable{}
+		q.read = map[Ref]*queryCache{}
 	}
 	q.read[of] = read
 }
 
 // Answer answers the questions of a Step on the durable view. If that fails, the outcome has
 // an Err.
-func (r *Registry) Answer(rows Reader, questions []*PendingAsk, turn Env) (out Outcome) {
-	defer contain(&out)
+func (r *Registry) Answer(rows Reader, questions []*PendingAsk, env Env) (out Outcome) {
+	defer recoverQuery(&out)
 	var v *View
 	for _, q := range questions {
 		if v == nil {
-			v = r.query(rows, Ref{}, q.Caller, turn.Policy)
-			v.now, v.inquiry.Env = turn.Now, turn
+			v = r.query(rows, Ref{}, q.Caller, env.Policy)
+			v.now, v.query.Env = env.Now, env
 		}
 		said := v.ask(q.Req)
 		q.Answer(said.reply, said.err)

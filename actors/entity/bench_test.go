@@ -20,7 +20,7 @@ func BenchmarkStep(b *testing.B) {
 	pol, _ := policy.Profile("bench")
 	store := &Store{}
 	m := entity.NewMemory(one, func() (entity.Reader, func()) { return store.Rows(), func() {} })
-	turn := entity.Env{Now: time.Unix(1_770_000_000, 0), Policy: &pol}
+	env := entity.Env{Now: time.Unix(1_770_000_000, 0), Policy: &pol}
 	grant := &DoRequest{CounterId: 1, Acts: []*Act{Allow(&Grant{UserId: "ann", Number: 1}), Allow(&Grant{UserId: "bob", Number: 2})}}
 	send := &DoRequest{CounterId: 1, Acts: []*Act{Say("a message of about fifty bytes, as people write them")}}
 	run := func(req *DoRequest, id string) {
@@ -29,7 +29,7 @@ func BenchmarkStep(b *testing.B) {
 			b.Fatal(err)
 		}
 		call.RequestID = id
-		out := m.Step(reg, call, turn)
+		out := m.Step(reg, call, env)
 		if out.Err != nil {
 			b.Fatal(out.Err, out.Panic)
 		}
@@ -43,7 +43,7 @@ func BenchmarkStep(b *testing.B) {
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		if i%len(ids) == 0 {
-			turn.Now = turn.Now.Add(40 * time.Hour) // The ids are new again.
+			env.Now = env.Now.Add(40 * time.Hour) // The ids are new again.
 		}
 		run(send, ids[i%len(ids)])
 	}

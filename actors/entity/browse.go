@@ -12,26 +12,26 @@ import (
 
 // Browse calls look with a View of any entity.
 func (r *Registry) Browse(rows Reader, ref Ref, pol *policy.Policy, look func(v *View)) (out Outcome) {
-	defer contain(&out)
+	defer recoverQuery(&out)
 	look(r.query(rows, ref, Caller{Tenant: ref.Tenant}, pol))
 	return Outcome{}
 }
 
 // EntitiesAfter returns the next entities of the same tenant and kind as last, in the order of the store.
 // With the ID 0 it returns the first ones.
-func EntitiesAfter(rows Reader, last Ref, most int) (next []Ref, err error) {
+func EntitiesAfter(rows Reader, last Ref, limit int) (next []Ref, err error) {
 	shard, place := uint16(0), ""
 	if last.ID != 0 {
-		shard, place = last.Shard(), string(after(refKey(nil, last)))
+		shard, place = last.Shard(), string(prefixEnd(refKey(nil, last)))
 	}
-	for ; shard < Shards && len(next) < most && err == nil; shard++ {
+	for ; shard < Shards && len(next) < limit && err == nil; shard++ {
 		first := refKey(nil, Ref{last.Tenant, last.Kind, 0})
 		binary.BigEndian.PutUint16(first, shard)
 		err = Entities(rows, shard, last.Tenant, []byte(max(place, string(first))), func(ref Ref, _ []byte) bool {
 			if ref.Kind == last.Kind {
 				next = append(next, ref)
 			}
-			return ref.Kind == last.Kind && len(next) < most
+			return ref.Kind == last.Kind && len(next) < limit
 		})
 	}
 	return next, err
@@ -51,28 +51,28 @@ type TableStats struct {
 type TableSize struct{ Rows, Bytes int64 }
 
 // Count counts the next rows.
-func (c *TableStats) Count(rows Reader, most int) error {
+func (c *TableStats) Count(rows Reader, limit int) error {
 	if c.whole == nil {
 		c.whole, c.current = map[uint32]TableSize{}, map[uint32]TableSize{}
 	}
 	err := rows.Scan(append([]byte{}, c.next...), nil, false, func(key, val []byte) bool {
 		if table, _, ok := splitTable(key, tableAt(key)); ok {
 			if shard := min(Shards, int(binary.BigEndian.Uint16(key))); shard > c.Shards {
-				c.reach(shard)
+				c.advanceTo(shard)
 			}
 			c.current[table] = c.current[table].plus(TableSize{1, int64(len(key) + len(val))})
 		}
 		c.next = append(append(c.next[:0], key...), 0)
-		most--
-		return most > 0
+		limit--
+		return limit > 0
 	})
-	if c.Done = err == nil && most > 0; c.Done {
-		c.reach(Shards)
+	if c.Done = err == nil && limit > 0; c.Done {
+		c.advanceTo(Shards)
 	}
 	return err
 }
 
-func (c *TableStats) reach(shard int) {
+func (c *TableStats) advanceTo(shard int) {
 	for table, size := range c.current {
 		c.whole[table] = c.whole[table].plus(size)
 	}

@@ -9,11 +9,11 @@ import (
 // Calls and events can be encoded, to send them to another server. Only Call.Gone is not
 // encoded, because it has a meaning only in this process.
 
-func carriedRef(r Ref) *pb.CarriedRef {
+func encodeRef(r Ref) *pb.CarriedRef {
 	return &pb.CarriedRef{Tenant: uint32(r.Tenant), Kind: r.Kind, Id: r.ID}
 }
 
-func refCarried(e *pb.CarriedRef) Ref { return Ref{Tenant(e.GetTenant()), e.GetKind(), e.GetId()} }
+func decodeRef(e *pb.CarriedRef) Ref { return Ref{Tenant(e.GetTenant()), e.GetKind(), e.GetId()} }
 
 // Marshal encodes a call.
 func (c *Call) Marshal() ([]byte, error) {
@@ -22,7 +22,7 @@ func (c *Call) Marshal() ([]byte, error) {
 		return nil, fmt.Errorf("encode the request of %s: %w", c.Method.Name, err)
 	}
 	return (&pb.CarriedCall{
-		Method: c.Method.Name, To: carriedRef(c.To), User: c.Caller.User, UserNumber: c.Caller.Number,
+		Method: c.Method.Name, To: encodeRef(c.To), User: c.Caller.User, UserNumber: c.Caller.Number,
 		Device: c.Caller.Device, RequestId: c.RequestID, Request: request,
 	}).MarshalVT()
 }
@@ -38,7 +38,7 @@ func (r *Registry) UnmarshalCall(b []byte) (*Call, error) {
 	if m == nil {
 		return nil, Errorf(Unsupported, "there is no method %s", carried.Method)
 	}
-	c := &Call{Method: m, To: refCarried(carried.To), RequestID: carried.RequestId, Req: m.New()}
+	c := &Call{Method: m, To: decodeRef(carried.To), RequestID: carried.RequestId, Req: m.New()}
 	c.Caller = Caller{Tenant: c.To.Tenant, User: carried.User, Number: carried.UserNumber, Device: carried.Device}
 	if err := c.Req.(Message).UnmarshalVT(carried.Request); err != nil {
 		return nil, fmt.Errorf("decode the request of %s: %w", m.Name, err)
@@ -49,7 +49,7 @@ func (r *Registry) UnmarshalCall(b []byte) (*Call, error) {
 // Marshal encodes an event or a signal, with its audience.
 func (e *Event) Marshal() ([]byte, error) {
 	carried := &pb.CarriedEvent{
-		Of: carriedRef(e.Ref), Type: e.Type.Number, Seq: e.Seq, Stamp: e.Revision, At: e.At, By: e.By, Unreadable: e.Body == nil,
+		Of: encodeRef(e.Ref), Type: e.Type.Number, Seq: e.Seq, Stamp: e.Revision, At: e.At, By: e.By, Unreadable: e.Body == nil,
 		Class: e.header.class, Ordinal: e.header.ordinal, Prev: e.header.prev, Author: e.header.by, KeyId: e.header.keyID, Leaving: e.LastFor,
 		Veiled: e.Stubbed,
 	}
@@ -73,7 +73,7 @@ func (r *Registry) UnmarshalEvent(b []byte) (*Event, error) {
 		return nil, fmt.Errorf("decode an event: %w", err)
 	}
 	e := &Event{
-		Ref: refCarried(carried.Of), Seq: carried.Seq, Revision: carried.Stamp, At: carried.At, By: carried.By, LastFor: carried.Leaving,
+		Ref: decodeRef(carried.Of), Seq: carried.Seq, Revision: carried.Stamp, At: carried.At, By: carried.By, LastFor: carried.Leaving,
 		Type: r.events.byNumber[carried.Type], Stubbed: carried.Veiled,
 	}
 	e.header = header{

@@ -6,14 +6,14 @@ import (
 	"kith/actors/pb"
 )
 
-// A cut is a range of keys that is deleted as one write.
-type cut struct {
+// A rangeDelete is a range of keys that is deleted as one write.
+type rangeDelete struct {
 	lower, upper []byte // upper nil: to the end
 	version      uint64 // the Step that deleted it; 0: this one
 }
 
-func inCuts(cuts []cut, key []byte) bool {
-	for _, s := range cuts {
+func inRangeDeletes(rangeDeletes []rangeDelete, key []byte) bool {
+	for _, s := range rangeDeletes {
 		if inRange(string(key), s.lower, s.upper) {
 			return true
 		}
@@ -30,7 +30,7 @@ func (tx *Tx) deleteRange(lower, upper []byte) {
 			tx.local[key] = &slot{}
 		}
 	}
-	tx.cuts, tx.lastTable = append(tx.cuts, cut{lower: lower, upper: upper}), 0
+	tx.rangeDeletes, tx.lastTable = append(tx.rangeDeletes, rangeDelete{lower: lower, upper: upper}), 0
 }
 
 // Drop deletes the events in [from, through] from the entity's log, as one write. Devices
@@ -72,7 +72,7 @@ func (tx *Tx) drop(from, through, change uint64) {
 		panic(fmt.Sprintf("entity: Drop of events %d to %d", from, through))
 	}
 	tx.dropped = max(tx.dropped, through)
-	tx.saveAnswers(from, through)
+	tx.saveInlineReplies(from, through)
 	kept := tx.logged[:0]
 	for _, l := range tx.logged {
 		if l.seq < from || l.seq > through {
@@ -89,17 +89,17 @@ func (tx *Tx) drop(from, through, change uint64) {
 	floors.Put(tx, floor)
 }
 
-// keepCut applies a deletion to the memory, and returns its write.
-func (m *Memory) keepCut(c cut) Write {
+// applyRangeDelete applies a deletion to the memory, and returns its write.
+func (m *Memory) applyRangeDelete(c rangeDelete) Write {
 	c.version = m.version
 	for key, s := range m.rows {
 		if inRange(key, c.lower, c.upper) {
-			m.remember(key, &slot{version: max(s.version, m.version)})
+			m.cacheRow(key, &slot{version: max(s.version, m.version)})
 		}
 	}
-	m.dropEvents(func(l loggedRow) bool { return inRange(string(logKey(nil, m.ref, l.seq)), c.lower, c.upper) })
-	m.requests.cut(m, c)
-	m.cuts = append(m.cuts, c)
+	m.dropEvents(func(l eventRow) bool { return inRange(string(logKey(nil, m.ref, l.seq)), c.lower, c.upper) })
+	m.requests.dropRange(m, c)
+	m.rangeDeletes = append(m.rangeDeletes, c)
 	return Write{Key: c.lower, End: c.upper}
 }
 

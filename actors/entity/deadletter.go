@@ -22,7 +22,7 @@ type DeadLetter struct {
 func ReadDeadLetters(rows Reader, shard uint16, yield func(DeadLetter) bool) error {
 	prefix := systemPrefix(shard, deadLetters.num)
 	var bad error
-	err := rows.Scan(prefix, after(prefix), false, func(key, val []byte) bool {
+	err := rows.Scan(prefix, prefixEnd(prefix), false, func(key, val []byte) bool {
 		row := &pb.DeadLetter{}
 		if bad = row.UnmarshalVT(val); bad != nil {
 			return false

@@ -30,13 +30,13 @@ func tableOf(d protoreflect.MessageDescriptor) *pb.Table {
 // features that this program does not have, nor their policy keys; nil: it has all.
 func checkTables(types *protoregistry.Types, absent func(protoreflect.FullName) bool) error {
 	var errs []error
-	taken := numbers{}
-	for _, d := range declaring(types, func(d protoreflect.MessageDescriptor) bool { return tableOf(d) != nil }) {
+	taken := numberOwners{}
+	for _, d := range findMessages(types, func(d protoreflect.MessageDescriptor) bool { return tableOf(d) != nil }) {
 		t := tableOf(d)
 		taken.take(t.Number, string(d.Name()))
 		errs = append(errs, checkSince("table "+string(d.Name()), t.Since), checkNumber("table", d, t.Number))
-		faults := slices.Concat(rowFaults(d, t), keyFaults(t), dataFaults(d, t))
-		if t.Keep != "" && !policySpan(t.Keep) && (absent == nil || !absent(d.ParentFile().Package())) {
+		faults := slices.Concat(rowProblems(d, t), keyProblems(t), retentionProblems(d, t))
+		if t.Keep != "" && !isDurationKey(t.Keep) && (absent == nil || !absent(d.ParentFile().Package())) {
 			faults = append(faults, fmt.Sprintf(`has keep: %q, which is no time in a policy; write a key such as "request_window"`, t.Keep))
 		}
 		for _, fault := range faults {
@@ -46,8 +46,8 @@ func checkTables(types *protoregistry.Types, absent func(protoreflect.FullName) 
 	return errors.Join(append(errs, taken.clashes("table", tableBlock)...)...)
 }
 
-// rowFaults says what is wrong with the message that the rows are.
-func rowFaults(d protoreflect.MessageDescriptor, t *pb.Table) (faults []string) {
+// rowProblems says what is wrong with the message that the rows are.
+func rowProblems(d protoreflect.MessageDescriptor, t *pb.Table) (faults []string) {
 	if t.Number == 0 || t.Number > maxTable {
 		faults = append(faults, fmt.Sprintf("has the number %#02x; it must be from 1 to %#x", t.Number, maxTable))
 	}
@@ -60,8 +60,8 @@ func rowFaults(d protoreflect.MessageDescriptor, t *pb.Table) (faults []string) 
 	return faults
 }
 
-// keyFaults says what is wrong with the parts of the key.
-func keyFaults(t *pb.Table) (faults []string) {
+// keyProblems says what is wrong with the parts of the key.
+func keyProblems(t *pb.Table) (faults []string) {
 	names := keyNames(t)
 	for i, p := range t.Key {
 		switch _, known := pb.Table_Part_name[int32(p)]; {
@@ -80,8 +80,8 @@ func keyFaults(t *pb.Table) (faults []string) {
 	return faults
 }
 
-// dataFaults says what is wrong with whose data the rows are and how long they live.
-func dataFaults(d protoreflect.MessageDescriptor, t *pb.Table) (faults []string) {
+// retentionProblems says what is wrong with whose data the rows are and how long they live.
+func retentionProblems(d protoreflect.MessageDescriptor, t *pb.Table) (faults []string) {
 	say := func(wrong bool, format string, args ...any) {
 		if wrong {
 			faults = append(faults, fmt.Sprintf(format, args...))
@@ -149,8 +149,8 @@ func fieldIn(m protoreflect.Message, path string) (protoreflect.FieldDescriptor,
 	}
 }
 
-// policySpan reports whether a policy has a time of this key.
-func policySpan(key string) bool {
+// isDurationKey reports whether a policy has a time of this key.
+func isDurationKey(key string) bool {
 	k := policy.KeyOf(key)
 	return k != nil && k.IsDuration()
 }

@@ -15,10 +15,10 @@ func NewDerived[V any](table interface{ number() uint32 }, from func(Viewer) V) 
 	return &Derived[V]{table.number(), from}
 }
 
-// derived has a computed value and the number of rows that were read for it. Each Step that
+// derivedValue has a computed value and the number of rows that were read for it. Each Step that
 // uses the value is charged these rows, so that its limits do not depend on what is in
 // memory.
-type derived struct {
+type derivedValue struct {
 	value any
 	rows  int
 }
@@ -45,7 +45,7 @@ func (d *Derived[V]) Of(r Viewer) V {
 	}
 	before := v.budget
 	value := d.from(r)
-	m.derived[d] = derived{value, before - v.budget}
+	m.derived[d] = derivedValue{value, before - v.budget}
 	m.derivedFrom[d.table] = append(m.derivedFrom[d.table], d)
 	return value
 }

@@ -15,9 +15,9 @@ import (
 // is erased. Here it happens, for all tables.
 
 const (
-	// eraseAtOnce is the number of rows that one Step of an erasure looks at, so that other calls
+	// eraseBatchRows is the number of rows that one Step of an erasure looks at, so that other calls
 	// can run in between.
-	eraseAtOnce = 500
+	eraseBatchRows = 500
 	// keptFrom and keptThrough are the tables that stay when an entity is emptied: they number the
 	// tells of the entity and note those that it has received, so that each still takes effect once.
 	keptFrom, keptThrough = 0x04, 0x05
@@ -27,7 +27,7 @@ const (
 // and it must be called again in another Step. What the Step writes afterwards stays, and is done
 // by nobody.
 func (tx *Tx) EraseAll() (more bool) {
-	left := eraseAtOnce
+	left := eraseBatchRows
 	for name := range timers.Scan(tx, nil) {
 		if left--; left < 0 {
 			return true
@@ -39,9 +39,9 @@ func (tx *Tx) EraseAll() (more bool) {
 		tx.touch(number)
 	}
 	tx.deleteRange(all, tableKey(slices.Clone(all), keptFrom))
-	tx.deleteRange(tableKey(slices.Clone(all), keptThrough+1), after(all))
-	letters := append(systemPrefix(tx.ref.Shard(), deadLetters.num), Key(nil).Entity(tx.ref.key())...)
-	tx.index = append(tx.index, Write{Key: letters, End: after(letters)}) // Nothing is replayed for them.
+	tx.deleteRange(tableKey(slices.Clone(all), keptThrough+1), prefixEnd(all))
+	deadLetterPrefix := append(systemPrefix(tx.ref.Shard(), deadLetters.num), Key(nil).Entity(tx.ref.key())...)
+	tx.index = append(tx.index, Write{Key: deadLetterPrefix, End: prefixEnd(deadLetterPrefix)}) // Nothing is replayed for them.
 	tx.head, tx.emptied = Head{}, true
 	tx.caller = Caller{Tenant: tx.ref.Tenant}
 	return false
@@ -56,14 +56,14 @@ type Person struct {
 // ErasePerson deletes the rows of this entity that are about a person, beginning after a position.
 // If there is much to look at, it returns where the next Step has to go on; nil: it is done.
 func (tx *Tx) ErasePerson(p Person, last []byte) (next []byte) {
-	e := eraser{tx, p, eraseAtOnce}
+	e := eraser{tx, p, eraseBatchRows}
 	if len(last) == 0 {
 		tx.memory.requests.erase(tx, p.User)
 	}
 	for _, number := range slices.Sorted(maps.Keys(tx.reg.tables)) {
 		t, place := tx.reg.tables[number], tableKey(nil, number)
 		opt := tableOf(t.Descriptor())
-		if opt.Erase != pb.Erase_DELETE || number == requestedTable.num || bytes.Compare(last, after(place)) >= 0 {
+		if opt.Erase != pb.Erase_DELETE || number == requestTable.num || bytes.Compare(last, prefixEnd(place)) >= 0 {
 			continue
 		}
 		var from Key
@@ -71,9 +71,9 @@ func (tx *Tx) ErasePerson(p Person, last []byte) (next []byte) {
 			from = append(Key(last[len(place):]), 0)
 		}
 		if keyNamesPerson(opt) {
-			from = e.keyed(number, opt.Key, from)
+			from = e.eraseByKey(number, opt.Key, from)
 		} else {
-			from = e.naming(number, t, opt.Person, from)
+			from = e.eraseByField(number, t, opt.Person, from)
 		}
 		if from != nil {
 			return append(place, from...)
@@ -85,18 +85,18 @@ func (tx *Tx) ErasePerson(p Person, last []byte) (next []byte) {
 // An eraser deletes what an entity has about a person.
 type eraser struct {
 	*Tx
-	who  Person
-	left int // rows that this Step may still look at
+	person Person
+	left   int // rows that this Step may still look at
 }
 
-// keyed deletes the rows of a table whose keys name the person, from a key on. It returns the last
+// eraseByKey deletes the rows of a table whose keys name the person, from a key on. It returns the last
 // key that it has looked at if it has to stop.
-func (e *eraser) keyed(number uint32, parts []pb.Table_Part, from Key) (last Key) {
+func (e *eraser) eraseByKey(number uint32, parts []pb.Table_Part, from Key) (last Key) {
 	i := slices.IndexFunc(parts, func(p pb.Table_Part) bool { return p == pb.Table_USER || p == pb.Table_MEMBER })
-	who := Key(nil).U64(e.who.User)
+	who := Key(nil).U64(e.person.User)
 	if parts[i] == pb.Table_MEMBER {
-		who = Key(nil).U32(e.who.Member)
-		if e.who.Member == 0 || e.Mutant(mutant.TableForgotten) {
+		who = Key(nil).U32(e.person.Member)
+		if e.person.Member == 0 || e.Mutant(mutant.TableForgotten) {
 			return nil
 		}
 	}
@@ -118,7 +118,7 @@ func (e *eraser) keyed(number uint32, parts []pb.Table_Part, from Key) (last Key
 		}
 		before = before[:size:size]
 		e.delete(number, append(before, who...))
-		if from = after(before); from == nil {
+		if from = prefixEnd(before); from == nil {
 			return nil
 		}
 	}
@@ -127,7 +127,7 @@ func (e *eraser) keyed(number uint32, parts []pb.Table_Part, from Key) (last Key
 // first returns the first key of a table from a key on.
 func (e *eraser) first(number uint32, from Key) (key Key, ok bool) {
 	start := rowKey(nil, e.ref, number, nil)
-	e.rows.scan(rowKey(nil, e.ref, number, from), after(start), false, func(full []byte, _ *slot) bool {
+	e.rows.scan(rowKey(nil, e.ref, number, from), prefixEnd(start), false, func(full []byte, _ *slot) bool {
 		key, ok = slices.Clone(full[len(start):]), true
 		return false
 	})
@@ -139,7 +139,7 @@ func (e *eraser) first(number uint32, from Key) (key Key, ok bool) {
 func (e *eraser) delete(number uint32, prefix Key) {
 	lower := rowKey(nil, e.ref, number, prefix)
 	var found [][]byte
-	e.rows.scan(lower, after(lower), false, func(key []byte, _ *slot) bool {
+	e.rows.scan(lower, prefixEnd(lower), false, func(key []byte, _ *slot) bool {
 		found = append(found, slices.Clone(key))
 		return len(found) < 2
 	})
@@ -149,20 +149,20 @@ func (e *eraser) delete(number uint32, prefix Key) {
 		e.put(number, found[0], &slot{})
 	default:
 		e.touch(number)
-		e.deleteRange(lower, after(lower))
+		e.deleteRange(lower, prefixEnd(lower))
 	}
 }
 
-// naming deletes the rows of a table that name the person in a field. Timers stay, because they may
+// eraseByField deletes the rows of a table that name the person in a field. Timers stay, because they may
 // do something for others; they lose the name.
-func (e *eraser) naming(number uint32, t protoreflect.MessageType, field string, from Key) (last Key) {
+func (e *eraser) eraseByField(number uint32, t protoreflect.MessageType, field string, from Key) (last Key) {
 	start := rowKey(nil, e.ref, number, nil)
 	var found [][]byte
-	e.rows.scan(rowKey(nil, e.ref, number, from), after(start), false, func(key []byte, s *slot) bool {
+	e.rows.scan(rowKey(nil, e.ref, number, from), prefixEnd(start), false, func(key []byte, s *slot) bool {
 		if e.left--; e.left < 0 {
 			return false
 		}
-		if last = slices.Clone(key[len(start):]); e.names(t, field, s.val) {
+		if last = slices.Clone(key[len(start):]); e.fieldMatches(t, field, s.val) {
 			found = append(found, slices.Clone(key))
 		}
 		return true
@@ -183,11 +183,11 @@ func (e *eraser) naming(number uint32, t protoreflect.MessageType, field string,
 	return last
 }
 
-// names reports whether a field of an encoded row is the person's user id or number as a member.
-func (e *eraser) names(t protoreflect.MessageType, path string, val []byte) bool {
+// fieldMatches reports whether a field of an encoded row is the person's user id or number as a member.
+func (e *eraser) fieldMatches(t protoreflect.MessageType, path string, val []byte) bool {
 	row := t.New()
 	if err := row.Interface().(Message).UnmarshalVT(val); err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	f, in := fieldIn(row, path)
 	switch {
@@ -195,8 +195,8 @@ func (e *eraser) names(t protoreflect.MessageType, path string, val []byte) bool
 		return false
 	case f.Kind() == protoreflect.StringKind:
 		id := in.Get(f).String()
-		return id != "" && UserNumber(e.ref.Tenant, id) == e.who.User
+		return id != "" && UserNumber(e.ref.Tenant, id) == e.person.User
 	default:
-		return e.who.Member != 0 && uint32(in.Get(f).Uint()) == e.who.Member
+		return e.person.Member != 0 && uint32(in.Get(f).Uint()) == e.person.Member
 	}
 }

@@ -48,13 +48,13 @@ func (r *Registry) ForAudience(e *Event) *Event {
 	if !e.Stubbed {
 		return e
 	}
-	return r.veil(e)
+	return r.stub(e)
 }
 
 // Stub returns the event that stands for another one, which its reader has to ask for.
-func (v *View) Stub(e *Event) *Event { return v.reg.veil(e) }
+func (v *View) Stub(e *Event) *Event { return v.reg.stub(e) }
 
-func (r *Registry) veil(e *Event) *Event {
+func (r *Registry) stub(e *Event) *Event {
 	body := &pb.Veiled{}
 	return &Event{Ref: e.Ref, Seq: e.Seq, Revision: e.Revision, At: e.At, Type: r.events.of(body), Body: body, Audience: e.Audience, LastFor: e.LastFor}
 }
@@ -90,21 +90,21 @@ type EventType struct {
 	Name   string // "MessageSent"
 	Class  pb.Class
 
-	body   protoreflect.MessageType
-	joined []join
-	later  []later
-	after  []func(*Tx, proto.Message) error // its hooks
+	body    protoreflect.MessageType
+	joined  []joinedField
+	amended []amendedFields
+	after   []func(*Tx, proto.Message) error // its hooks
 }
 
-// A join is a field that is read from another event when it is delivered: its body, or
+// A joinedField is a field that is read from another event when it is delivered: its body, or
 // as a string its author.
-type join struct {
+type joinedField struct {
 	field protoreflect.FieldDescriptor
 	seq   protoreflect.FieldDescriptor
 }
 
-// A later is fields that another event wrote, and the field with its seq.
-type later struct {
+// A amendedFields is fields that another event wrote, and the field with its seq.
+type amendedFields struct {
 	seq    protoreflect.FieldDescriptor
 	fields []protoreflect.FieldDescriptor
 }
@@ -129,8 +129,8 @@ type eventTypes struct {
 func newEventTypes(types *protoregistry.Types) (*eventTypes, error) {
 	all := &eventTypes{map[uint32]*EventType{}, map[protoreflect.FullName]*EventType{}}
 	var errs []error
-	taken := numbers{}
-	for _, d := range declaring(types, isEvent) {
+	taken := numberOwners{}
+	for _, d := range findMessages(types, isEvent) {
 		opt := proto.GetExtension(d.Options(), pb.E_Event).(*pb.EventType)
 		body, err := types.FindMessageByName(d.FullName())
 		if err != nil {
@@ -164,13 +164,13 @@ func (t *EventType) link(d protoreflect.MessageDescriptor) (errs []error) {
 				errs = append(errs, fmt.Errorf("event %s: %s must be a message or a string joined by a uint64", d.FullName(), f.Name()))
 				continue
 			}
-			t.joined = append(t.joined, join{f, seq})
+			t.joined = append(t.joined, joinedField{f, seq})
 		}
 		names, _ := proto.GetExtension(f.Options(), pb.E_Wrote).([]string)
 		if len(names) == 0 {
 			continue
 		}
-		l := later{seq: f}
+		l := amendedFields{seq: f}
 		for _, name := range names {
 			l.fields = append(l.fields, d.Fields().ByName(protoreflect.Name(name)))
 		}
@@ -178,7 +178,7 @@ func (t *EventType) link(d protoreflect.MessageDescriptor) (errs []error) {
 			errs = append(errs, fmt.Errorf("event %s: %s must be a uint64 that names fields which there are", d.FullName(), f.Name()))
 			continue
 		}
-		t.later = append(t.later, l)
+		t.amended = append(t.amended, l)
 	}
 	return errs
 }
@@ -205,14 +205,14 @@ func (ts *eventTypes) of(body proto.Message) *EventType {
 //	reply request(4) word(8) length of the reply(1)
 const eventFormat = 2
 
-// withAnswer is a bit in the byte of the class: the row ends with an answer.
-const withAnswer = 0x80
+// hasReplyFlag is a bit in the byte of the class: the row ends with an answer.
+const hasReplyFlag = 0x80
 
-// classAt is where that byte is.
-const classAt = 9
+// classOffset is where that byte is.
+const classOffset = 9
 
 // ClassOf is the class of the event in a row of a log.
-func ClassOf(row []byte) pb.Class { return pb.Class(row[classAt] &^ withAnswer) }
+func ClassOf(row []byte) pb.Class { return pb.Class(row[classOffset] &^ hasReplyFlag) }
 
 // TimeOf is the time of the event in a row of a log.
 func TimeOf(key, row []byte) (time.Time, error) {
@@ -220,8 +220,8 @@ func TimeOf(key, row []byte) (time.Time, error) {
 	return time.UnixMilli(h.at), err
 }
 
-// answerBytes is what an answer takes beside the reply.
-const answerBytes = 4 + 8 + 1
+// replyTrailerBytes is what an answer takes beside the reply.
+const replyTrailerBytes = 4 + 8 + 1
 
 // header is what an event row says in clear.
 type header struct {
@@ -234,20 +234,22 @@ type header struct {
 	keyID   uint64 // 0: the body is plain
 }
 
-// An answered is what an event says of the command that emitted it.
-type answered struct {
-	word    uint64 // of the request's key
-	request uint32 // hash of the canonical request
-	reply   []byte
+// An inlineReply is what an event says of the command that emitted it.
+type inlineReply struct {
+	fingerprint uint64 // of the request's key
+	request     uint32 // hash of the canonical request
+	reply       []byte
 }
 
-// stampAt is where a stamp lies in the value of a row that has one.
-const stampAt = 1
+// revisionOffset is where a stamp lies in the value of a row that has one.
+const revisionOffset = 1
 
 // PutRevision fills in the stamp of a Stamped write.
-func PutRevision(val []byte, stamp uint64) { binary.LittleEndian.PutUint64(val[stampAt:], stamp) }
+func PutRevision(val []byte, revision uint64) {
+	binary.LittleEndian.PutUint64(val[revisionOffset:], revision)
+}
 
-func getStamp(val []byte) uint64 { return binary.LittleEndian.Uint64(val[stampAt:]) }
+func getRevision(val []byte) uint64 { return binary.LittleEndian.Uint64(val[revisionOffset:]) }
 
 // maxHeaderBytes bounds the header with format and stamp: 9 fixed bytes, a
 // class and six varints of at most 10 bytes. What it does not need an answer has.
@@ -266,35 +268,35 @@ func appendEvent(b []byte, seq uint64, h *header, body Message) ([]byte, error) 
 	return appendMessage(b, body)
 }
 
-// appendAnswer ends an event row with an answer.
-func appendAnswer(row []byte, word uint64, request uint32, reply Message) []byte {
+// appendReply ends an event row with an answer.
+func appendReply(row []byte, fingerprint uint64, request uint32, reply Message) []byte {
 	start := len(row)
 	row, err := appendMessage(row, reply)
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
-	return endAnswer(row, len(row)-start, word, request)
+	return appendReplyTrailer(row, len(row)-start, fingerprint, request)
 }
 
-// endAnswer ends an answer whose reply has n bytes.
-func endAnswer(row []byte, n int, word uint64, request uint32) []byte {
-	row[classAt] |= withAnswer
+// appendReplyTrailer ends an answer whose reply has n bytes.
+func appendReplyTrailer(row []byte, n int, fingerprint uint64, request uint32) []byte {
+	row[classOffset] |= hasReplyFlag
 	row = binary.LittleEndian.AppendUint32(row, request)
-	return append(binary.LittleEndian.AppendUint64(row, word), byte(n))
+	return append(binary.LittleEndian.AppendUint64(row, fingerprint), byte(n))
 }
 
-// answerOf reads the answer at the end of an event row, if there is one.
-func answerOf(row []byte) (a answered, ok bool) {
-	if len(row) < classAt+1+answerBytes || row[classAt]&withAnswer == 0 {
+// parseInlineReply reads the answer at the end of an event row, if there is one.
+func parseInlineReply(row []byte) (a inlineReply, ok bool) {
+	if len(row) < classOffset+1+replyTrailerBytes || row[classOffset]&hasReplyFlag == 0 {
 		return a, false
 	}
-	end := row[len(row)-answerBytes:]
+	end := row[len(row)-replyTrailerBytes:]
 	n := int(end[12])
-	if n > len(row)-answerBytes-classAt-1 {
+	if n > len(row)-replyTrailerBytes-classOffset-1 {
 		return a, false
 	}
-	a.request, a.word = binary.LittleEndian.Uint32(end), binary.LittleEndian.Uint64(end[4:])
-	a.reply = row[len(row)-answerBytes-n : len(row)-answerBytes]
+	a.request, a.fingerprint = binary.LittleEndian.Uint32(end), binary.LittleEndian.Uint64(end[4:])
+	a.reply = row[len(row)-replyTrailerBytes-n : len(row)-replyTrailerBytes]
 	return a, true
 }
 
@@ -311,16 +313,16 @@ var errEventRow = errors.New("an event row is damaged or of a newer format")
 // parseEvent splits an event row, but for its stamp and its answer. A row has one
 // encoding: what appendEvent would not have written is damaged.
 func parseEvent(seq uint64, val []byte) (h header, body []byte, err error) {
-	if len(val) <= classAt || val[0] != eventFormat {
+	if len(val) <= classOffset || val[0] != eventFormat {
 		return h, nil, errEventRow
 	}
-	rest := val[classAt+1:]
-	if val[classAt]&withAnswer != 0 {
-		a, ok := answerOf(val)
+	rest := val[classOffset+1:]
+	if val[classOffset]&hasReplyFlag != 0 {
+		a, ok := parseInlineReply(val)
 		if !ok {
 			return h, nil, errEventRow
 		}
-		rest = rest[:len(rest)-answerBytes-len(a.reply)]
+		rest = rest[:len(rest)-replyTrailerBytes-len(a.reply)]
 	}
 	h.class = ClassOf(val)
 	var fields [6]uint64

@@ -93,7 +93,7 @@ func TestADamagedRowIsNoEvent(t *testing.T) {
 }
 
 // damage overwrites the stored row of an event, unseen by its entity.
-func (w *world) damage(seq uint64, change func(row []byte) []byte) {
+func (w *fixture) damage(seq uint64, change func(row []byte) []byte) {
 	w.Helper()
 	key := entity.LogKey(one, seq)
 	row, ok, err := w.store.Rows().Get(key)
@@ -106,7 +106,7 @@ func (w *world) damage(seq uint64, change func(row []byte) []byte) {
 }
 
 func TestABodyThatCannotBeReadPoisonsNothingElse(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Allow(&Grant{UserId: "ann", Number: 3, Readable: []*Span{{From: 1}}}))
 	w.must(Say("a"), Say("b"), Say("c"), Note(2), Say("d"))
 	unknown := func(row []byte) []byte {
@@ -153,7 +153,7 @@ func TestABodyThatCannotBeReadPoisonsNothingElse(t *testing.T) {
 }
 
 // rewind makes a log end at a seq again.
-func (w *world) rewind(seq uint64) {
+func (w *fixture) rewind(seq uint64) {
 	w.Helper()
 	_, end := entity.Range(one, logTable)
 	if err := w.store.Commit([]entity.Write{{Key: entity.LogKey(one, seq+1), End: end}}); err != nil {
@@ -163,7 +163,7 @@ func (w *world) rewind(seq uint64) {
 }
 
 func TestADamagedHeaderIsAFault(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("a"), Say("b"))
 	w.damage(2, func(row []byte) []byte { row[0] = 99; return row })
 	page := w.replay(ann, 0, 10)
@@ -176,28 +176,28 @@ func TestADamagedHeaderIsAFault(t *testing.T) {
 	if p.Fault == nil {
 		t.Error("the position hides why")
 	}
-	if out := w.memory(one).Step(w.reg, w.call(ann, &DoRequest{CounterId: 1, Acts: []*Act{Quote(2)}}), w.turn); out.Fault == nil {
+	if out := w.memory(one).Step(w.reg, w.call(ann, &DoRequest{CounterId: 1, Acts: []*Act{Quote(2)}}), w.env); out.Fault == nil {
 		t.Errorf("a command: %s", spell(out))
 	}
 	w.live = map[entity.Ref]*entity.Memory{}
-	if out := w.memory(one).Step(w.reg, w.call(ann, &DoRequest{CounterId: 1, Acts: []*Act{Now()}}), w.turn); out.Fault == nil {
+	if out := w.memory(one).Step(w.reg, w.call(ann, &DoRequest{CounterId: 1, Acts: []*Act{Now()}}), w.env); out.Fault == nil {
 		t.Errorf("a cold command: %s", spell(out))
 	}
 	query := w.call(ann, &LookRequest{CounterId: 1, Before: 9, Limit: 1})
-	if out := w.reg.Query(w.store.Rows(), query, w.turn); out.Fault == nil || out.Err == nil {
+	if out := w.reg.Query(w.store.Rows(), query, w.env); out.Fault == nil || out.Err == nil {
 		t.Errorf("a query: %s", spell(out))
 	}
 }
 
 func TestADamagedRowOfATableIsAFault(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Set("a", 1), Say("x"))
 	key := entity.RowKey(one, countTable, entity.Key(nil).Str("a"))
 	if err := w.store.Commit([]entity.Write{{Key: key, Val: []byte{0xff}}}); err != nil {
 		t.Fatal(err)
 	}
 	w.live = map[entity.Ref]*entity.Memory{}
-	out := w.memory(one).Step(w.reg, w.call(ann, &DoRequest{CounterId: 1, Acts: []*Act{Get("a")}}), w.turn)
+	out := w.memory(one).Step(w.reg, w.call(ann, &DoRequest{CounterId: 1, Acts: []*Act{Get("a")}}), w.env)
 	if out.Fault == nil || out.Err.Code != entity.Internal {
 		t.Errorf("a damaged row: %s", spell(out))
 	}

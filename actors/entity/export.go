@@ -30,10 +30,10 @@ const exportReads = 2000
 
 // WithView calls look with a View of somebody's own entity. It is for exports and badges, which keep something
 // between queries. rows is the durable view. The outcome has no reply.
-func (r *Registry) WithView(rows Reader, who Caller, turn Env, look func(v *View)) (out Outcome) {
-	defer contain(&out)
-	v := r.query(rows, who.Ref(), who, turn.Policy)
-	v.now, v.inquiry.Env = turn.Now, turn
+func (r *Registry) WithView(rows Reader, who Caller, env Env, look func(v *View)) (out Outcome) {
+	defer recoverQuery(&out)
+	v := r.query(rows, who.Ref(), who, env.Policy)
+	v.now, v.query.Env = env.Now, env
 	if len(v.ReadScope(who).Intervals) == 0 {
 		return Outcome{Err: Errorf(NotFound, "there is no user %s", who.User)}
 	}
@@ -45,7 +45,7 @@ func (r *Registry) WithView(rows Reader, who Caller, turn Env, look func(v *View
 // order of their places. A call reads a limited number of rows. It returns where the next call
 // continues; nil: there are no more rows.
 func (v *View) Export(of Ref, from Key, yield func(ExportedRow)) (next Key) {
-	e := exporting{reg: v.reg, who: v.caller, own: of == v.caller.Ref(), left: exportReads}
+	e := exporter{reg: v.reg, who: v.caller, own: of == v.caller.Ref(), left: exportReads}
 	if of.Kind == pb.Kind_USER && !e.own {
 		return nil // What somebody keeps about others is their own: a name that they give, a block, a report.
 	}
@@ -58,22 +58,22 @@ func (v *View) Export(of Ref, from Key, yield func(ExportedRow)) (next Key) {
 		if !e.own && !ExportedElsewhere(t.Table) || !knows && !t.Submitted {
 			continue
 		}
-		lower := append(tableKey(slices.Clone(start), t.Number), e.first(t.Table)...)
-		upper := after(lower)
+		lower := append(tableKey(slices.Clone(start), t.Number), e.keyPrefix(t.Table)...)
+		upper := prefixEnd(lower)
 		if from != nil {
 			lower, from = append(slices.Clone(start), from...), nil
 		}
 		err := v.reader().Scan(lower, upper, false, func(key, val []byte) bool {
 			if e.left--; e.left < 0 {
-				next = bytes.Clone(key[entityBytes:])
+				next = bytes.Clone(key[entityPrefixBytes:])
 				return false
 			}
-			_, rest, _ := splitTable(key, entityBytes)
+			_, rest, _ := splitTable(key, entityPrefixBytes)
 			e.row(t, rest, val, yield)
 			return true
 		})
 		if err != nil {
-			panic(fault{err})
+			panic(storageFault{err})
 		}
 		if next != nil {
 			return next
@@ -98,8 +98,8 @@ func (r *Registry) exportedAt(from Key) int {
 	return slices.IndexFunc(r.exported, func(t exportedTable) bool { return t.Number == number })
 }
 
-// An exporting is the state of one call of Export.
-type exporting struct {
+// An exporter is the state of one call of Export.
+type exporter struct {
 	reg    *Registry
 	who    Caller
 	own    bool   // the rows are those of the person's own entity, so they are all theirs
@@ -126,8 +126,8 @@ func exportedTables(tables map[uint32]protoreflect.MessageType) (all []exportedT
 	return all
 }
 
-// first returns the beginning of the keys of the person's rows in a table, as far as it is known.
-func (e *exporting) first(t *pb.Table) Key {
+// keyPrefix returns the beginning of the keys of the person's rows in a table, as far as it is known.
+func (e *exporter) keyPrefix(t *pb.Table) Key {
 	switch {
 	case e.own || len(t.Key) == 0:
 		return nil
@@ -141,18 +141,18 @@ func (e *exporting) first(t *pb.Table) Key {
 }
 
 // row yields a row if it is about the person.
-func (e *exporting) row(t exportedTable, key Key, val []byte, yield func(ExportedRow)) {
-	if !e.own && !e.named(t.Table, key) && t.Person == "" {
+func (e *exporter) row(t exportedTable, key Key, val []byte, yield func(ExportedRow)) {
+	if !e.own && !e.keyMatches(t.Table, key) && t.Person == "" {
 		return
 	}
 	m := t.rows.New().Interface()
 	if err := m.(Message).UnmarshalVT(val); err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	if !e.own && t.Person != "" && !e.isAbout(t, m.ProtoReflect()) {
 		return
 	}
-	withhold(m.ProtoReflect())
+	removeUnexported(m.ProtoReflect())
 	if !e.own && t.rows.Descriptor().Fields().Len() > 0 && proto.Size(m) == 0 {
 		return // It exists only for what is withheld, and would say that there is something.
 	}
@@ -169,8 +169,8 @@ func exportedKey(t *pb.Table, key Key) (parts []KeyPart) {
 	return parts
 }
 
-// named reports whether a key names the person.
-func (e *exporting) named(t *pb.Table, key Key) bool {
+// keyMatches reports whether a key names the person.
+func (e *exporter) keyMatches(t *pb.Table, key Key) bool {
 	for _, p := range t.Key {
 		switch p {
 		case pb.Table_USER:
@@ -186,7 +186,7 @@ func (e *exporting) named(t *pb.Table, key Key) bool {
 }
 
 // isAbout reports whether the field that names a person names this one.
-func (e *exporting) isAbout(t exportedTable, row protoreflect.Message) bool {
+func (e *exporter) isAbout(t exportedTable, row protoreflect.Message) bool {
 	field := row.Descriptor().Fields().ByName(protoreflect.Name(t.Person))
 	switch {
 	case field == nil || field.IsList():
@@ -198,8 +198,8 @@ func (e *exporting) isAbout(t exportedTable, row protoreflect.Message) bool {
 	}
 }
 
-// withhold removes the fields that are left out of exports.
-func withhold(m protoreflect.Message) {
+// removeUnexported removes the fields that are left out of exports.
+func removeUnexported(m protoreflect.Message) {
 	m.Range(func(f protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		switch {
 		case proto.GetExtension(f.Options(), pb.E_Withheld).(bool):
@@ -207,10 +207,10 @@ func withhold(m protoreflect.Message) {
 		case f.Message() == nil:
 		case f.IsList():
 			for i := range value.List().Len() {
-				withhold(value.List().Get(i).Message())
+				removeUnexported(value.List().Get(i).Message())
 			}
 		default:
-			withhold(value.Message())
+			removeUnexported(value.Message())
 		}
 		return true
 	})

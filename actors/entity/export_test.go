@@ -18,9 +18,9 @@ const (
 	MaxMemoryBytes  = maxMemoryBytes
 	MaxRequestBytes = maxRequestBytes
 	RequestBytes    = requestBytes
-	MaxLoaded       = maxLoaded
+	MaxLoaded       = maxLoadedRequests
 	MaxLists        = maxLists
-	StretchEvents   = stretchEvents
+	SegmentEvents   = segmentEvents
 	ReplayReserve   = replayReserve
 	NodeShard       = nodeShard
 	ProgressRows    = progressRows
@@ -58,7 +58,7 @@ func AppendEvent(seq uint64, h Header, body []byte) []byte {
 	}
 	row = append(row, body...)
 	if a := h.Answer; a.Given {
-		row = endAnswer(append(row, a.Reply...), len(a.Reply), a.Word, a.Request)
+		row = appendReplyTrailer(append(row, a.Reply...), len(a.Reply), a.Word, a.Request)
 	}
 	return row
 }
@@ -66,8 +66,8 @@ func AppendEvent(seq uint64, h Header, body []byte) []byte {
 // ParseEvent splits an event row.
 func ParseEvent(seq uint64, val []byte) (Header, []byte, error) {
 	h, body, err := parseEvent(seq, val)
-	a, given := answerOf(val)
-	return Header{h.class, h.number, h.ordinal, h.prev, h.at, h.by, h.keyID, RowReply{given, a.word, a.request, string(a.reply)}}, body, err
+	a, given := parseInlineReply(val)
+	return Header{h.class, h.number, h.ordinal, h.prev, h.at, h.by, h.keyID, RowReply{given, a.fingerprint, a.request, string(a.reply)}}, body, err
 }
 
 // HeaderOf is the header of an event that was read.
@@ -96,18 +96,18 @@ func RowKey(r Ref, table uint32, k Key) []byte { return rowKey(nil, r, table, k)
 // Range is where the rows of a table of an entity lie.
 func Range(r Ref, table uint32) (lower, upper []byte) {
 	lower = rowKey(nil, r, table, nil)
-	return lower, after(lower)
+	return lower, prefixEnd(lower)
 }
 
 // System is where the rows of a shard's own table lie.
 func System(shard uint16, table uint32) (lower, upper []byte) {
 	lower = systemPrefix(shard, table)
-	return lower, after(lower)
+	return lower, prefixEnd(lower)
 }
 
 // Held is how much a Memory holds: rows, pending rows and events, requests.
 func (m *Memory) Held() (rows, pending, events, requests int) {
-	return len(m.rows), len(m.pending), len(m.events), m.requests.words
+	return len(m.rows), len(m.pending), len(m.events), m.requests.count
 }
 
 // RowBytes is what a Memory believes that it holds.
@@ -121,9 +121,9 @@ func CheckTypes(types *protoregistry.Types) (tables, events error) {
 	return checkTables(types, nil), events
 }
 
-// Looking is how a query looks at the rows of an entity.
-func Looking(r Reader) (get func(key []byte) (val []byte), scan func(lower, upper []byte) (keys, vals [][]byte)) {
-	d := &durable{Reader: r}
+// NewQueryView is how a query looks at the rows of an entity.
+func NewQueryView(r Reader) (get func(key []byte) (val []byte), scan func(lower, upper []byte) (keys, vals [][]byte)) {
+	d := &queryCache{Reader: r}
 	get = func(key []byte) []byte {
 		if s := d.get(key); s != nil {
 			return s.val

@@ -46,9 +46,9 @@ type Part struct {
 	after   func(*Tx, proto.Message) error
 	outside bool // it is handled outside of this server
 
-	follower *Consumer // ConsumedBy only
-	change   *change   // OnChange only
-	setBack  func(*Tx) // OnClockBack only
+	consumer    *Consumer   // ConsumedBy only
+	change      *policyHook // OnChange only
+	onClockBack func(*Tx)   // OnClockBack only
 
 	kind  pb.Kind // Kind, Verify and OnClockBack only
 	rules *KindRules
@@ -101,10 +101,10 @@ func After[Event proto.Message](h func(*Tx, Event) error) Part {
 // OnChange makes h run on every entity of a kind after the server has started with another value of
 // a policy key. Use it to set timers again that depend on the key. It may also run at other times.
 func OnChange(key policy.Duration, kind pb.Kind, h func(*Tx)) Part {
-	return Part{change: &change{key, kind, h}}
+	return Part{change: &policyHook{key, kind, h}}
 }
 
-type change struct {
+type policyHook struct {
 	key  policy.Duration
 	kind pb.Kind
 	run  func(*Tx)
@@ -113,7 +113,7 @@ type change struct {
 // OnClockBack makes h run on an entity of a kind that has had an event while the clock was ahead, in its first Step
 // after the correction. Use it to undo what that clock has done to rows without a timer. A sweep is such a Step, and
 // the correction starts one.
-func OnClockBack(kind pb.Kind, h func(*Tx)) Part { return Part{kind: kind, setBack: h} }
+func OnClockBack(kind pb.Kind, h func(*Tx)) Part { return Part{kind: kind, onClockBack: h} }
 
 // Kind has the rules for one kind of entity. Each kind needs them exactly once.
 func Kind(kind pb.Kind, rules KindRules) Part { return Part{kind: kind, rules: &rules} }

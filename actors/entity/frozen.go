@@ -21,8 +21,8 @@ func (m *Memory) CheckFrozen() error {
 			return err
 		}
 		stored := s.val
-		if s.stamped {
-			stored = stored[stampBytes:]
+		if s.hasRevision {
+			stored = stored[revisionBytes:]
 		}
 		if !bytes.Equal(val, stored) {
 			return fmt.Errorf("a row of %s was modified in memory; rows from Get and Scan, and those given to Put, must not be. "+

@@ -10,7 +10,7 @@ import (
 
 func TestAFrozenRowThatWasChangedIsFound(t *testing.T) {
 	for name, restart := range map[string]bool{"put": false, "read": true} {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.must(Set("a", 1), Set("b", 2), Say("x"))
 		if restart {
 			w.restart()
@@ -32,7 +32,7 @@ func TestRowsMayChangeWhileAScanOfThemRuns(t *testing.T) {
 	table := entity.TableBy[CountKey]()
 	key := func(s string) CountKey { return CountKey{Text: s} }
 	var seen []string
-	w := newWorld(t, hook(entity.Before(func(tx *entity.Tx, r *DoRequest) error {
+	w := newFixture(t, hook(entity.Before(func(tx *entity.Tx, r *DoRequest) error {
 		if len(r.Acts) > 0 {
 			return nil
 		}
@@ -68,7 +68,7 @@ func TestAPageBeginsWhereTheLastOneEnded(t *testing.T) {
 	var items int
 	var refused error
 	cursor, limit := "", uint32(0)
-	w := newWorld(t, hook(entity.Before(func(tx *entity.Tx, _ *DoRequest) error {
+	w := newFixture(t, hook(entity.Before(func(tx *entity.Tx, _ *DoRequest) error {
 		from, items, refused = entity.ParsePage(tx, cursor, limit)
 		return nil
 	})))

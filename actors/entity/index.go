@@ -19,7 +19,7 @@ type Index struct {
 	// Update returns the writes that bring the rows of an entity up to date. Their keys are those of View.Indexed. It should
 	// end after some milliseconds: with more, it is called again when they are stored, with the changes that it has left in
 	// the news. It may get the same news twice, and its view may have later events. The view has no tenant's policy.
-	Update func(v *View, news *IndexDelta) (writes []Write, more bool)
+	Update func(v *View, delta *IndexDelta) (writes []Write, more bool)
 }
 
 // IndexDelta says what has happened in a log.
@@ -30,7 +30,7 @@ type IndexDelta struct {
 
 // Indexer returns the follower that keeps the index, or nil.
 func (r *Registry) Indexer() *Consumer {
-	for _, f := range r.followers {
+	for _, f := range r.consumers {
 		if f.Index != nil {
 			return f
 		}
@@ -39,22 +39,22 @@ func (r *Registry) Indexer() *Consumer {
 }
 
 // AddToDelta adds an event to the news.
-func (r *Registry) AddToDelta(news *IndexDelta, e JournalEntry) {
-	if news.Last = max(news.Last, e.Seq); r.events.byNumber[e.Type].Class != pb.Class_HISTORY {
-		news.Changes = append(news.Changes, e.Seq)
+func (r *Registry) AddToDelta(delta *IndexDelta, e JournalEntry) {
+	if delta.Last = max(delta.Last, e.Seq); r.events.byNumber[e.Type].Class != pb.Class_HISTORY {
+		delta.Changes = append(delta.Changes, e.Seq)
 	}
 }
 
 // UpdateIndex runs the Update of an index. rows is the durable view. After a fault the writes delete all rows about the entity,
 // because they may have something that it has deleted.
-func (r *Registry) UpdateIndex(ix *Index, rows, index Reader, ref Ref, news *IndexDelta) (writes []Write, more bool, fault error) {
+func (r *Registry) UpdateIndex(ix *Index, rows, index Reader, ref Ref, delta *IndexDelta) (writes []Write, more bool, fault error) {
 	defer func() {
 		if page := recovered(recover(), Page{}); page.Err != nil {
 			writes, more, fault = []Write{Unindex(ref)}, false, page.Fault
 		}
 	}()
-	v := &View{ref: ref, caller: Caller{Tenant: ref.Tenant}, reg: r, rows: &durable{Reader: rows}, budget: math.MaxInt, inquiry: &inquiry{Env: Env{Index: index}}}
-	writes, more = ix.Update(v, news)
+	v := &View{ref: ref, caller: Caller{Tenant: ref.Tenant}, reg: r, rows: &queryCache{Reader: rows}, budget: math.MaxInt, query: &queryState{Env: Env{Index: index}}}
+	writes, more = ix.Update(v, delta)
 	for i := range writes {
 		w := &writes[i]
 		if w.Key = v.indexKey(w.Key); w.End != nil {
@@ -66,27 +66,27 @@ func (r *Registry) UpdateIndex(ix *Index, rows, index Reader, ref Ref, news *Ind
 
 // IndexRow returns a row that the index has about this entity, or nil. It is only for queries.
 func (v *View) IndexRow(key []byte) []byte {
-	if v.inquiry.Index == nil {
+	if v.query.Index == nil {
 		return nil
 	}
-	val, _, err := v.inquiry.Index.Get(v.indexKey(key))
+	val, _, err := v.query.Index.Get(v.indexKey(key))
 	if err != nil {
-		panic(fault{fmt.Errorf("read the index: %w", err)})
+		panic(storageFault{fmt.Errorf("read the index: %w", err)})
 	}
 	return val
 }
 
 // ScanIndex yields the rows of the index about this entity whose keys are in [lower, upper). They are valid until yield returns.
 func (v *View) ScanIndex(lower, upper []byte, yield func(key, val []byte)) {
-	if v.inquiry.Index == nil {
+	if v.query.Index == nil {
 		return
 	}
-	err := v.inquiry.Index.Scan(v.indexKey(lower), v.indexKey(upper), false, func(key, val []byte) bool {
+	err := v.query.Index.Scan(v.indexKey(lower), v.indexKey(upper), false, func(key, val []byte) bool {
 		yield(key[refBytes:], val)
 		return true
 	})
 	if err != nil {
-		panic(fault{fmt.Errorf("read the index: %w", err)})
+		panic(storageFault{fmt.Errorf("read the index: %w", err)})
 	}
 }
 
@@ -100,15 +100,15 @@ func (ix *Index) ProgressKey(incarnation uint64) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64([]byte{0xFF, 0xFF}, incarnation), ix.Version)
 }
 
-// newsPrefix begins the keys of the rows in which an index keeps the news that it has not taken in yet.
-var newsPrefix = []byte{0xFF, 0xFE}
+// deltaPrefix begins the keys of the rows in which an index keeps the news that it has not taken in yet.
+var deltaPrefix = []byte{0xFF, 0xFE}
 
 // IndexDeltaRow returns the write that keeps the news of an entity in an index, or with nil deletes them.
-func IndexDeltaRow(ref Ref, news *IndexDelta) Write {
-	w := Write{Key: refKey(slices.Clone(newsPrefix), ref)}
-	if news != nil {
-		w.Val = binary.AppendUvarint(nil, news.Last)
-		for _, seq := range news.Changes {
+func IndexDeltaRow(ref Ref, delta *IndexDelta) Write {
+	w := Write{Key: refKey(slices.Clone(deltaPrefix), ref)}
+	if delta != nil {
+		w.Val = binary.AppendUvarint(nil, delta.Last)
+		for _, seq := range delta.Changes {
 			w.Val = binary.AppendUvarint(w.Val, seq)
 		}
 	}
@@ -117,21 +117,21 @@ func IndexDeltaRow(ref Ref, news *IndexDelta) Write {
 
 // ReadIndexDeltas yields all news that an index keeps.
 func ReadIndexDeltas(index Reader, yield func(Ref, IndexDelta)) error {
-	return index.Scan(newsPrefix, after(newsPrefix), false, func(key, val []byte) bool {
-		var news IndexDelta
+	return index.Scan(deltaPrefix, prefixEnd(deltaPrefix), false, func(key, val []byte) bool {
+		var delta IndexDelta
 		last, n := binary.Uvarint(val)
-		for news.Last = last; n > 0 && n < len(val); {
+		for delta.Last = last; n > 0 && n < len(val); {
 			val = val[n:]
 			last, n = binary.Uvarint(val)
-			news.Changes = append(news.Changes, last)
+			delta.Changes = append(delta.Changes, last)
 		}
-		yield(RefOfKey(key[len(newsPrefix):]), news)
+		yield(RefOfKey(key[len(deltaPrefix):]), delta)
 		return true
 	})
 }
 
 // Unindex returns the write that deletes all rows of an index about an entity.
-func Unindex(ref Ref) Write { return Write{Key: refKey(nil, ref), End: after(refKey(nil, ref))} }
+func Unindex(ref Ref) Write { return Write{Key: refKey(nil, ref), End: prefixEnd(refKey(nil, ref))} }
 
 // NextLog returns the first entity with a log after a key, and the key after that log. It is nil if there is none.
 func NextLog(rows Reader, from Key) (ref Ref, next Key, err error) {

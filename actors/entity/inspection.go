@@ -17,13 +17,13 @@ type AuditRecord struct {
 	About    string // a Ref, if it was only one entity; never a user id, because inspections outlive an erasure
 }
 
-var inspections = TableBy[pb.InspectionKey]()
+var auditLog = TableBy[pb.InspectionKey]()
 
 // ReadAuditLog yields all inspections, the latest first, with their numbers.
 func ReadAuditLog(rows Reader, yield func(number uint64, i AuditRecord) bool) error {
-	prefix := nodeKey(inspections.num)
+	prefix := nodeKey(auditLog.num)
 	var bad error
-	err := rows.Scan(prefix, after(prefix), true, func(key, val []byte) bool {
+	err := rows.Scan(prefix, prefixEnd(prefix), true, func(key, val []byte) bool {
 		var row pb.Inspection
 		if bad = row.UnmarshalVT(val); bad != nil {
 			return false
@@ -37,7 +37,7 @@ func ReadAuditLog(rows Reader, yield func(number uint64, i AuditRecord) bool) er
 func (i AuditRecord) Row(number uint64) Write {
 	val, err := (&pb.Inspection{At: i.At.UnixMilli(), Operator: i.Operator, Tenant: i.Tenant, Reason: i.Reason, About: i.About}).MarshalVT()
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
-	return Write{Key: pb.InspectionKey{Number: number}.AppendTo(nodeKey(inspections.num)), Val: val}
+	return Write{Key: pb.InspectionKey{Number: number}.AppendTo(nodeKey(auditLog.num)), Val: val}
 }

@@ -37,42 +37,42 @@ type Consumer struct {
 const MaxConcurrentEvents = 128 << 10
 
 // ConsumedBy declares a follower.
-func ConsumedBy(f Consumer) Part { return Part{follower: &f} }
+func ConsumedBy(f Consumer) Part { return Part{consumer: &f} }
 
-// addFollowers adds the followers of the features.
-func (r *Registry) addFollowers(features []Feature) (errs []error) {
+// addConsumers adds the followers of the features.
+func (r *Registry) addConsumers(features []Feature) (errs []error) {
 	for _, f := range features {
 		for _, p := range f.Parts {
-			if p.follower == nil {
+			if p.consumer == nil {
 				continue
 			}
-			follower := *p.follower
-			follower.types, follower.number = map[uint32]bool{}, number("outside", 0, follower.Name)
-			for _, e := range follower.Events {
+			consumer := *p.consumer
+			consumer.types, consumer.number = map[uint32]bool{}, hashNumber("outside", 0, consumer.Name)
+			for _, e := range consumer.Events {
 				t := r.events.byName[e.ProtoReflect().Descriptor().FullName()]
 				if t == nil || t.Class == pb.Class_SIGNAL {
-					errs = append(errs, fmt.Errorf("%s: the follower %s wants %s, which is no event in a log", f.Name, follower.Name, e.ProtoReflect().Descriptor().Name()))
+					errs = append(errs, fmt.Errorf("%s: the follower %s wants %s, which is no event in a log", f.Name, consumer.Name, e.ProtoReflect().Descriptor().Name()))
 					continue
 				}
-				follower.types[t.Number] = true
+				consumer.types[t.Number] = true
 			}
-			if follower.StartEvent != nil {
-				follower.from = r.events.byName[follower.StartEvent.ProtoReflect().Descriptor().FullName()].Number
+			if consumer.StartEvent != nil {
+				consumer.from = r.events.byName[consumer.StartEvent.ProtoReflect().Descriptor().FullName()].Number
 			}
-			if r.followers[follower.Name] != nil || follower.Name == "" {
-				errs = append(errs, fmt.Errorf("%s: the follower %q needs a name of its own", f.Name, follower.Name))
+			if r.consumers[consumer.Name] != nil || consumer.Name == "" {
+				errs = append(errs, fmt.Errorf("%s: the follower %q needs a name of its own", f.Name, consumer.Name))
 			}
-			if follower.Index != nil && r.Indexer() != nil {
+			if consumer.Index != nil && r.Indexer() != nil {
 				errs = append(errs, fmt.Errorf("%s: the follower %s keeps the index already", f.Name, r.Indexer().Name))
 			}
-			r.followers[follower.Name] = &follower
+			r.consumers[consumer.Name] = &consumer
 		}
 	}
 	return errs
 }
 
 // Consumer returns the follower with a name, or nil.
-func (r *Registry) Consumer(name string) *Consumer { return r.followers[name] }
+func (r *Registry) Consumer(name string) *Consumer { return r.consumers[name] }
 
 // Consumes reports whether the follower gets events of a type.
 func (f *Consumer) Consumes(eventType uint32) bool { return f.types[eventType] }
@@ -132,7 +132,7 @@ func (j *Journal) Row(commit uint64) (Write, bool) {
 	}
 	val, err := r.MarshalVT()
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	r.Tenants, r.Kinds, r.Entities, r.Seqs, r.Types = r.Tenants[:0], r.Kinds[:0], r.Entities[:0], r.Seqs[:0], r.Types[:0]
 	return Write{Key: journalKey(commit), Val: val}, true
@@ -178,7 +178,7 @@ func DropJournal(through uint64) Write {
 	return Write{Key: journalKey(0), End: journalKey(through + 1)}
 }
 
-func journalEnd() []byte { return after(nodeKey(journals.num)) }
+func journalEnd() []byte { return prefixEnd(nodeKey(journals.num)) }
 
 // ReadLogs yields the events of all logs after a key, in the order of their keys. Their bodies are
 // not decoded.
@@ -189,11 +189,11 @@ func ReadLogs(rows Reader, from Key, yield func(key Key, e JournalEntry) bool) e
 		next = nil
 		err := rows.Scan(lower, end, false, func(key, val []byte) bool {
 			ref, at := RefOfKey(key), tableAt(key)
-			if table, _, _ := splitTable(key, at); at == ownBytes {
-				next = after(key[:ownBytes]) // The rows of a shard come before those of its entities.
+			if table, _, _ := splitTable(key, at); at == systemPrefixBytes {
+				next = prefixEnd(key[:systemPrefixBytes]) // The rows of a shard come before those of its entities.
 				return false
 			} else if table != logTable {
-				next = after(key[:refBytes]) // The log is the first table of an entity.
+				next = prefixEnd(key[:refBytes]) // The log is the first table of an entity.
 				return false
 			}
 			seq := binary.BigEndian.Uint64(key[len(key)-8:])
@@ -223,7 +223,7 @@ func (r *Registry) EventAt(rows Reader, e JournalEntry, pol *policy.Policy) (eve
 	}()
 	v := r.query(rows, e.Ref, Caller{Tenant: e.Ref.Tenant}, pol)
 	if event = v.Event(e.Seq); event != nil {
-		v.show(event, FullScope)
+		v.applyScope(event, FullScope)
 	}
 	return event, nil
 }

@@ -64,8 +64,8 @@ func rowKey(b []byte, r Ref, table uint32, k Key) []byte {
 	return append(tableKey(refKey(b, r), table), k...)
 }
 
-// after returns the first key past every key that starts with prefix.
-func after(prefix []byte) []byte {
+// prefixEnd returns the first key past every key that starts with prefix.
+func prefixEnd(prefix []byte) []byte {
 	end := append([]byte(nil), prefix...)
 	for i := len(end) - 1; i >= 0; i-- {
 		if end[i]++; end[i] != 0 {

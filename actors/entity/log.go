@@ -61,7 +61,7 @@ func (r ReadScope) Trim(e *Event) {
 	if e.Body == nil {
 		return
 	}
-	for _, l := range e.Type.later {
+	for _, l := range e.Type.amended {
 		body := e.Body.ProtoReflect()
 		if seq := body.Get(l.seq).Uint(); seq == 0 || r.Covers(seq) {
 			continue
@@ -104,22 +104,22 @@ func (v *View) Head() Head {
 }
 
 // readLast reads the last event of the log, once for each query.
-func (v *View) readLast() *durable {
-	d := v.rows.(*durable)
-	if !d.headed {
+func (v *View) readLast() *queryCache {
+	d := v.rows.(*queryCache)
+	if !d.headLoaded {
 		var err error
 		if d.head, d.last, err = readHead(d.Reader, v.ref); err != nil {
-			panic(fault{err})
+			panic(storageFault{err})
 		}
-		d.headed = true
+		d.headLoaded = true
 	}
 	return d
 }
 
 // readHead finds the last event of a log.
-func readHead(r Reader, ref Ref) (h Head, last loggedRow, err error) {
+func readHead(r Reader, ref Ref) (h Head, last eventRow, err error) {
 	prefix := tableKey(refKey(nil, ref), logTable)
-	scanErr := r.Scan(prefix, after(prefix), true, func(key, val []byte) bool {
+	scanErr := r.Scan(prefix, prefixEnd(prefix), true, func(key, val []byte) bool {
 		h.Seq = binary.BigEndian.Uint64(key[len(key)-8:])
 		var hd header
 		if hd, _, err = parseEvent(h.Seq, val); err != nil {
@@ -127,7 +127,7 @@ func readHead(r Reader, ref Ref) (h Head, last loggedRow, err error) {
 			return false
 		}
 		h.Ordinal, h.Message, h.At = hd.ordinal, hd.prev, hd.at
-		last = loggedRow{seq: h.Seq, val: bytes.Clone(val)}
+		last = eventRow{seq: h.Seq, val: bytes.Clone(val)}
 		if hd.class == pb.Class_HISTORY {
 			h.Message = h.Seq
 		}
@@ -149,7 +149,7 @@ func (v *View) Event(seq uint64) *Event {
 	if s == nil {
 		return nil
 	}
-	return v.event(loggedRow{seq: seq, val: s.val})
+	return v.event(eventRow{seq: seq, val: s.val})
 }
 
 // ReadScope returns what the viewer may read of this log.
@@ -160,14 +160,14 @@ func (v *View) ReadScope(viewer Caller) ReadScope {
 // Events yields the events of the log in [from, through], backwards if reverse, until yield
 // returns false. It does not check who may see them.
 func (v *View) Events(from, through uint64, reverse bool, yield func(*Event) bool) {
-	v.eventRows(from, through, reverse, func(row loggedRow) bool {
+	v.eventRows(from, through, reverse, func(row eventRow) bool {
 		return yield(v.event(row))
 	})
 }
 
 // walk yields the headers of the events in [from, through], oldest first.
 func (v *View) walk(from, through uint64, yield func(seq uint64, h *header) bool) {
-	v.eventRows(from, through, false, func(row loggedRow) bool {
+	v.eventRows(from, through, false, func(row eventRow) bool {
 		h := v.header(row)
 		return yield(row.seq, &h)
 	})
@@ -178,13 +178,13 @@ const maxAuthoredBytes = 1 << 20
 
 // MessagesBy returns the seqs of an author's messages in [from, through], oldest first, and up to where it has looked.
 // It stops when it has found most, or has passed many bytes. It decodes no bodies.
-func (v *View) MessagesBy(author uint32, from, through uint64, most int) (seqs []uint64, reached uint64) {
+func (v *View) MessagesBy(author uint32, from, through uint64, limit int) (seqs []uint64, reached uint64) {
 	bytes, reached := 0, through
-	v.eventRows(from, through, false, func(row loggedRow) bool {
+	v.eventRows(from, through, false, func(row eventRow) bool {
 		if h := v.header(row); h.by == author && h.class == pb.Class_HISTORY {
 			seqs = append(seqs, row.seq)
 		}
-		if bytes += len(row.val); len(seqs) == most || bytes >= maxAuthoredBytes {
+		if bytes += len(row.val); len(seqs) == limit || bytes >= maxAuthoredBytes {
 			reached = row.seq
 		}
 		return row.seq < reached
@@ -192,25 +192,25 @@ func (v *View) MessagesBy(author uint32, from, through uint64, most int) (seqs [
 	return seqs, reached
 }
 
-func (v *View) header(row loggedRow) header {
+func (v *View) header(row eventRow) header {
 	h, _, err := parseEvent(row.seq, row.val)
 	if err != nil {
-		panic(fault{fmt.Errorf("event %d of %s: %w", row.seq, v.ref, err)})
+		panic(storageFault{fmt.Errorf("event %d of %s: %w", row.seq, v.ref, err)})
 	}
 	return h
 }
 
-func (v *View) event(row loggedRow) *Event {
+func (v *View) event(row eventRow) *Event {
 	e, err := v.reg.decodeEvent(v, &row)
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	return e
 }
 
 // eventRows yields the rows of the events in [from, through]. Their values are valid only
 // until yield returns.
-func (v *View) eventRows(from, through uint64, reverse bool, yield func(loggedRow) bool) {
+func (v *View) eventRows(from, through uint64, reverse bool, yield func(eventRow) bool) {
 	if from > through {
 		return
 	}
@@ -224,21 +224,21 @@ func (v *View) eventRows(from, through uint64, reverse bool, yield func(loggedRo
 	if v.tx == nil {
 		err := v.reader().Scan(lower, upper, reverse, func(key, val []byte) bool {
 			v.charge(1)
-			return yield(loggedRow{seq: binary.BigEndian.Uint64(key[len(key)-8:]), val: val})
+			return yield(eventRow{seq: binary.BigEndian.Uint64(key[len(key)-8:]), val: val})
 		})
 		if err != nil {
-			panic(fault{err})
+			panic(storageFault{err})
 		}
 		return
 	}
-	over, cuts := v.tx.eventsOver(from, through)
+	over, rangeDeletes := v.tx.pendingEvents(from, through)
 	merged := map[string]*slot{}
 	for seq, row := range over {
-		merged[string(logKey(nil, v.ref, seq))] = &slot{val: row.val, stamped: row.stamped}
+		merged[string(logKey(nil, v.ref, seq))] = &slot{val: row.val, hasRevision: row.hasRevision}
 	}
-	mergeRows(v.reader(), lower, upper, reverse, merged, cuts, func(key []byte, s *slot) bool {
+	mergeRows(v.reader(), lower, upper, reverse, merged, rangeDeletes, func(key []byte, s *slot) bool {
 		v.charge(1)
-		return yield(loggedRow{seq: binary.BigEndian.Uint64(key[len(key)-8:]), val: s.val, stamped: s.stamped})
+		return yield(eventRow{seq: binary.BigEndian.Uint64(key[len(key)-8:]), val: s.val, hasRevision: s.hasRevision})
 	})
 }
 
@@ -247,15 +247,15 @@ func (v *View) reader() Reader {
 	if v.tx != nil {
 		return v.tx.memory.view()
 	}
-	return v.rows.(*durable).Reader
+	return v.rows.(*queryCache).Reader
 }
 
-// eventsOver returns the events in [from, through] that are not durable, including those of
+// pendingEvents returns the events in [from, through] that are not durable, including those of
 // this Step, and the deletions that are not durable.
-func (tx *Tx) eventsOver(from, through uint64) (map[uint64]loggedRow, []cut) {
-	over := map[uint64]loggedRow{}
+func (tx *Tx) pendingEvents(from, through uint64) (map[uint64]eventRow, []rangeDelete) {
+	over := map[uint64]eventRow{}
 	for _, row := range tx.memory.events {
-		if row.seq >= from && row.seq <= through && !inCuts(tx.cuts, logKey(nil, tx.ref, row.seq)) {
+		if row.seq >= from && row.seq <= through && !inRangeDeletes(tx.rangeDeletes, logKey(nil, tx.ref, row.seq)) {
 			over[row.seq] = row
 		}
 	}
@@ -264,7 +264,7 @@ func (tx *Tx) eventsOver(from, through uint64) (map[uint64]loggedRow, []cut) {
 			over[row.seq] = row
 		}
 	}
-	return over, slices.Concat(tx.memory.cuts, tx.cuts)
+	return over, slices.Concat(tx.memory.rangeDeletes, tx.rangeDeletes)
 }
 
 // skipChanges is how many changes in a row are read before the rest of them are skipped, by
@@ -273,13 +273,13 @@ const skipChanges = 16
 
 // MessagesBefore yields the history events before seq, newest first.
 func (v *View) MessagesBefore(seq uint64, yield func(*Event) bool) {
-	v.messagesBefore(seq, func(row loggedRow, _ header) bool { return yield(v.event(row)) })
+	v.messagesBefore(seq, func(row eventRow, _ header) bool { return yield(v.event(row)) })
 }
 
-func (v *View) messagesBefore(seq uint64, yield func(loggedRow, header) bool) {
+func (v *View) messagesBefore(seq uint64, yield func(eventRow, header) bool) {
 	for seq > 1 {
 		changes, next := 0, uint64(0)
-		v.eventRows(1, seq-1, true, func(row loggedRow) bool {
+		v.eventRows(1, seq-1, true, func(row eventRow) bool {
 			h := v.header(row)
 			if h.class != pb.Class_HISTORY {
 				changes++
@@ -298,14 +298,14 @@ func (v *View) messagesBefore(seq uint64, yield func(loggedRow, header) bool) {
 
 // MessagesAfter yields the history events after seq, oldest first.
 func (v *View) MessagesAfter(seq uint64, yield func(*Event) bool) {
-	v.messagesAfter(seq, func(row loggedRow, _ header) bool { return yield(v.event(row)) })
+	v.messagesAfter(seq, func(row eventRow, _ header) bool { return yield(v.event(row)) })
 }
 
-func (v *View) messagesAfter(seq uint64, yield func(loggedRow, header) bool) {
+func (v *View) messagesAfter(seq uint64, yield func(eventRow, header) bool) {
 	head := v.Head()
 	for seq < head.Seq {
 		changes, last := 0, header{}
-		v.eventRows(seq+1, head.Seq, false, func(row loggedRow) bool {
+		v.eventRows(seq+1, head.Seq, false, func(row eventRow) bool {
 			h := v.header(row)
 			if h.class != pb.Class_HISTORY {
 				changes++
@@ -343,14 +343,14 @@ func (v *View) lastOf(ordinal, from, through uint64) uint64 {
 
 // decodeEvent decodes the row of an event. If its body cannot be decoded, Body is nil, and
 // clients get an Unreadable event with the same seq.
-func (r *Registry) decodeEvent(v *View, row *loggedRow) (*Event, error) {
+func (r *Registry) decodeEvent(v *View, row *eventRow) (*Event, error) {
 	h, body, err := parseEvent(row.seq, row.val)
 	if err != nil {
 		return nil, fmt.Errorf("event %d of %s: %w", row.seq, v.ref, err)
 	}
-	e := &Event{Ref: v.ref, Seq: row.seq, Revision: row.stamp(), At: h.at, header: h}
+	e := &Event{Ref: v.ref, Seq: row.seq, Revision: row.revision(), At: h.at, header: h}
 	if h.by != 0 {
-		e.By = v.name(h.by)
+		e.By = v.authorName(h.by)
 	}
 	t := r.events.byNumber[h.number]
 	if t == nil {
@@ -365,9 +365,9 @@ func (r *Registry) decodeEvent(v *View, row *loggedRow) (*Event, error) {
 	return e, nil
 }
 
-// name returns the user id of an author's number. Queries cache it, because most pages have
+// authorName returns the user id of an author's number. Queries cache it, because most pages have
 // only a few authors.
-func (v *View) name(number uint32) string {
+func (v *View) authorName(number uint32) string {
 	if name, ok := v.names[number]; ok {
 		return name
 	}
@@ -381,16 +381,16 @@ func (v *View) name(number uint32) string {
 	return name
 }
 
-// show removes from e what the viewer may not see, and sets the fields that are stored in
+// applyScope removes from e what the viewer may not see, and sets the fields that are stored in
 // other events, if the viewer may see these.
-func (v *View) show(e *Event, reach ReadScope) {
+func (v *View) applyScope(e *Event, scope ReadScope) {
 	if e.Body == nil {
 		return
 	}
-	reach.Trim(e)
+	scope.Trim(e)
 	for _, j := range e.Type.joined {
 		seq := e.Body.ProtoReflect().Get(j.seq).Uint()
-		if !reach.Allows(seq) {
+		if !scope.Allows(seq) {
 			continue
 		}
 		from := v.Event(seq)
@@ -399,7 +399,7 @@ func (v *View) show(e *Event, reach ReadScope) {
 		case j.field.Kind() == protoreflect.StringKind:
 			e.Body.ProtoReflect().Set(j.field, protoreflect.ValueOfString(from.By))
 		case from.Type.body.Descriptor() == j.field.Message():
-			reach.Trim(from)
+			scope.Trim(from)
 			e.Body.ProtoReflect().Set(j.field, protoValue(from.Body))
 		}
 	}
@@ -418,24 +418,24 @@ const maxHidden = 128
 func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, pol *policy.Policy, after uint64, limit int) (page Page) {
 	defer func() { page = recovered(recover(), page) }()
 	v := r.query(rows, ref, viewer, pol)
-	head, reach := v.Head(), v.ReadScope(viewer)
-	if reach.SignalsOnly {
+	head, scope := v.Head(), v.ReadScope(viewer)
+	if scope.SignalsOnly {
 		return Page{Through: after}
 	}
-	if err := v.requireDense(reach, after, head.Seq); err != nil {
+	if err := v.checkRecoverable(scope, after, head.Seq); err != nil {
 		return Page{Err: err}
 	}
-	p := replay{View: v, reach: reach, limit: max(1, limit), page: Page{Through: after}}
-	if reach.Hidden != nil {
-		p.reach.Hidden = func(seq uint64) (hidden bool) { // It is also asked for the message of an edit, and for a quoted one.
-			if hidden = reach.Hidden(seq); hidden {
+	p := pageBuilder{View: v, scope: scope, limit: max(1, limit), page: Page{Through: after}}
+	if scope.Hidden != nil {
+		p.scope.Hidden = func(seq uint64) (hidden bool) { // It is also asked for the message of an edit, and for a quoted one.
+			if hidden = scope.Hidden(seq); hidden {
 				p.page.Hidden++
 			}
 			return hidden
 		}
 	}
-	p.last = p.reach.Last(head.Seq)
-	for _, in := range p.reach.Intervals {
+	p.last = p.scope.Last(head.Seq)
+	for _, in := range p.scope.Intervals {
 		from, through := max(in.From, p.page.Through+1), p.last
 		if in.Through != 0 {
 			through = min(in.Through, p.last)
@@ -455,11 +455,11 @@ func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, pol *policy.Polic
 	return p.page
 }
 
-// requireDense returns an error if changes after a seq are already deleted, so that the
+// checkRecoverable returns an error if changes after a seq are already deleted, so that the
 // viewer cannot recover.
-func (v *View) requireDense(reach ReadScope, after, head uint64) *Error {
+func (v *View) checkRecoverable(scope ReadScope, after, head uint64) *Error {
 	floor := v.Floor()
-	for _, in := range reach.Intervals {
+	for _, in := range scope.Intervals {
 		if in.Through != 0 && in.Through <= after || in.From > head {
 			continue
 		}
@@ -471,10 +471,10 @@ func (v *View) requireDense(reach ReadScope, after, head uint64) *Error {
 	return nil
 }
 
-// A replay is a page that is being read.
-type replay struct {
+// A pageBuilder is a page that is being read.
+type pageBuilder struct {
 	*View
-	reach ReadScope
+	scope ReadScope
 	last  uint64 // seq of the last event that the viewer may see
 	limit int
 	page  Page
@@ -482,14 +482,14 @@ type replay struct {
 }
 
 // hide extends the current hole up to through, or begins one.
-func (p *replay) hide(through uint64) {
+func (p *pageBuilder) hide(through uint64) {
 	if p.hole == 0 {
 		p.hole = p.page.Through + 1
 	}
 	p.page.Through = through
 }
 
-func (p *replay) closeHole() {
+func (p *pageBuilder) closeHole() {
 	if p.hole != 0 {
 		p.page.Events = append(p.page.Events, p.Hole(p.hole, p.page.Through))
 		p.hole = 0
@@ -497,7 +497,7 @@ func (p *replay) closeHole() {
 }
 
 // add adds the next event to the page, and returns false if the page is full.
-func (p *replay) add(e *Event) bool {
+func (p *pageBuilder) add(e *Event) bool {
 	if e.Seq > p.page.Through+1 && (p.hole != 0 || len(p.page.Events) < p.limit) {
 		p.hide(e.Seq - 1)
 	}
@@ -505,7 +505,7 @@ func (p *replay) add(e *Event) bool {
 	if p.hole != 0 {
 		room--
 	}
-	hidden := p.reach.Hidden != nil && p.reach.Hidden(e.Seq)
+	hidden := p.scope.Hidden != nil && p.scope.Hidden(e.Seq)
 	switch {
 	case hidden && p.hole != 0: // The hole counts as one event already.
 		p.hide(e.Seq)
@@ -516,7 +516,7 @@ func (p *replay) add(e *Event) bool {
 		p.hide(e.Seq)
 	default:
 		p.closeHole()
-		p.show(e, p.reach)
+		p.applyScope(e, p.scope)
 		p.page.Events = append(p.page.Events, e)
 		p.page.Through = e.Seq
 	}
@@ -536,16 +536,16 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, pol *policy.Pol
 		return Position{Ref: ref, Err: Errorf(NotFound, "there is no such log, or you may not read it")}
 	}
 	v := r.query(rows, ref, viewer, pol)
-	reach := v.ReadScope(viewer)
-	if len(reach.Intervals) == 0 {
+	scope := v.ReadScope(viewer)
+	if len(scope.Intervals) == 0 {
 		return Position{Ref: ref, Err: Errorf(NotFound, "there is no such log, or you may not read it")}
 	}
-	p.Head, p.Since, p.Revision, p.PushToMembers = reach.Last(v.Head().Seq), reach.Since, v.lastStamp(), v.named()
-	if reach.SignalsOnly {
-		p.Head, p.RoomAccess = 0, reach.RoomAccess
+	p.Head, p.Since, p.Revision, p.PushToMembers = scope.Last(v.Head().Seq), scope.Since, v.lastRevision(), v.pushToMembers()
+	if scope.SignalsOnly {
+		p.Head, p.RoomAccess = 0, scope.RoomAccess
 	}
 	p.Floor = min(v.Floor(), p.Head+1) // Former members learn nothing about later events.
-	p.Ended = reach.Intervals[len(reach.Intervals)-1].Through != 0
+	p.Ended = scope.Intervals[len(scope.Intervals)-1].Through != 0
 	origin, _ := origins.Get(v)
 	p.Epoch = v.epochOf(incarnation, origin.GetStamp())
 	return p
@@ -571,9 +571,9 @@ func recovered(p any, page Page) Page {
 	switch p := p.(type) {
 	case nil:
 		return page
-	case tooMuch:
+	case limitExceeded:
 		return Page{Err: Errorf(TooLarge, "this request would read too much")}
-	case fault:
+	case storageFault:
 		err = p.error
 	default:
 		err = fmt.Errorf("reading a log panicked: %v\n%s", p, debug.Stack())
@@ -583,11 +583,11 @@ func recovered(p any, page Page) Page {
 
 // Visible returns an event as a viewer may see it, with its joined fields, or nil. Queries
 // must call it for each event that they return.
-func (v *View) Visible(e *Event, reach ReadScope) *Event {
-	if !reach.Allows(e.Seq) {
+func (v *View) Visible(e *Event, scope ReadScope) *Event {
+	if !scope.Allows(e.Seq) {
 		return nil
 	}
-	v.show(e, reach)
+	v.applyScope(e, scope)
 	return e
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 // allow grants ann the part of the log between pairs of seqs; 0: open.
-func (w *world) allow(hidden []uint64, spans ...uint64) {
+func (w *fixture) allow(hidden []uint64, spans ...uint64) {
 	w.Helper()
 	g := &Grant{UserId: "ann", Hidden: hidden}
 	for i := 0; i < len(spans); i += 2 {
@@ -23,7 +23,7 @@ func (w *world) allow(hidden []uint64, spans ...uint64) {
 }
 
 func TestAPageHasAHoleWhereTheViewerMayNotRead(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for range 20 {
 		w.must(Say("x"))
 	}
@@ -90,7 +90,7 @@ func TestAReachIsItsIntervalsWithoutWhatIsHidden(t *testing.T) {
 // What a viewer gets page by page is what their reach allows, and each seq once.
 func TestPagesTogetherAreTheWholeReach(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	w := newWorld(t)
+	w := newFixture(t)
 	for range 60 {
 		w.must(Say("x"))
 	}
@@ -137,7 +137,7 @@ func TestPagesTogetherAreTheWholeReach(t *testing.T) {
 
 // Who was away for long steps over what they may not see; they do not read it.
 func TestALongHoleCostsNothing(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	entity.StepReads.Set(&w.policy, 40)
 	for range 100 {
 		w.must(Say("x"))
@@ -161,7 +161,7 @@ func TestALongHoleCostsNothing(t *testing.T) {
 }
 
 func TestABugInTheRulesOfALogStaysThere(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("x"), Allow(&Grant{UserId: "panic", Readable: []*Span{{From: 1}}}))
 	page := w.replay(caller("panic"), 0, 9)
 	wantCode(t, page.Err, entity.Internal)
@@ -175,7 +175,7 @@ func TestABugInTheRulesOfALogStaysThere(t *testing.T) {
 }
 
 func TestHistoryStepsOverLongRunsOfChanges(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	var messages []uint64
 	for run := range 12 {
 		messages = append(messages, w.must(Say("x"))...)
@@ -198,11 +198,11 @@ func TestHistoryStepsOverLongRunsOfChanges(t *testing.T) {
 }
 
 func TestRewriteKeepsTheHeaderAndLeavesNoOldBody(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Allow(&Grant{UserId: "ann", Number: 3, Readable: []*Span{{From: 1}}}))
 	w.must(Say("secret"))
 	before := w.event(1)
-	w.turn.Now = w.turn.Now.AddDate(0, 0, 1)
+	w.env.Now = w.env.Now.AddDate(0, 0, 1)
 	w.must(Note(1))
 	w.restart()
 	w.must(Revise(1, "clean"), Quote(1))
@@ -227,9 +227,9 @@ func TestRewriteKeepsTheHeaderAndLeavesNoOldBody(t *testing.T) {
 // The stamp of an event that is not durable is the committer's to write: its
 // entity may rewrite the event meanwhile, and reads nothing there.
 func TestAnEventIsRewrittenWhileItIsPending(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("a"))
-	stamp := w.event(1).Revision
+	revision := w.event(1).Revision
 	w.held = true
 	w.must(Say("b"), Revise(2, "b2"))
 	w.must(Revise(2, "b3"), Revise(1, "a2"))
@@ -241,8 +241,8 @@ func TestAnEventIsRewrittenWhileItIsPending(t *testing.T) {
 	if _, _, events, _ := w.memory(one).Held(); events != 0 || w.memory(one).Pending() {
 		t.Errorf("%d events are pending", events)
 	}
-	if e := w.event(1); text(e) != "a3" || e.Revision != stamp {
-		t.Errorf("event 1: %q of stamp %d, want a3 of %d", text(e), e.Revision, stamp)
+	if e := w.event(1); text(e) != "a3" || e.Revision != revision {
+		t.Errorf("event 1: %q of stamp %d, want a3 of %d", text(e), e.Revision, revision)
 	}
 	// The log is rewritten in later commits, and stays that of the first: whoever has
 	// seen event 2 as of that commit has not missed it as of the third.
@@ -252,7 +252,7 @@ func TestAnEventIsRewrittenWhileItIsPending(t *testing.T) {
 }
 
 func TestAJoinedFieldIsNeverStoredAndShownToWhoMayRead(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("the body"))
 	out := w.do(Note(1), Note(7), Note(2))
 	if live := out.Events[0].Body.(*Noted); live.Said.GetText() != "as it was heard live" {
@@ -288,16 +288,16 @@ func TestAJoinedFieldIsNeverStoredAndShownToWhoMayRead(t *testing.T) {
 }
 
 func TestAPositionIsTheViewersAndItsEpochIsTheLogsBirth(t *testing.T) {
-	w := newWorld(t)
-	w.stamp = 40
+	w := newFixture(t)
+	w.revision = 40
 	w.must(Say("a"))
 	at := func(viewer entity.Caller, incarnation uint64) entity.Position {
 		return w.reg.Position(w.store.Rows(), one, viewer, &w.policy, incarnation)
 	}
 	born := at(ann, 7).Epoch
 	w.must(Say("b"), Say("c"))
-	later := newWorld(t)
-	later.stamp = 41
+	later := newFixture(t)
+	later.revision = 41
 	if later.must(Say("a")); later.reg.Position(later.store.Rows(), one, ann, &later.policy, 7).Epoch == born {
 		t.Errorf("a log that began with another commit has the same epoch %s", born)
 	}
@@ -328,7 +328,7 @@ func TestAPositionIsTheViewersAndItsEpochIsTheLogsBirth(t *testing.T) {
 // Who has left has missed nothing that was said after their time, also when it is
 // gone.
 func TestTheFloorOfWhoHasLeftIsNotBeyondHisTime(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Allow(&Grant{UserId: "ann", Readable: []*Span{{From: 1, Through: 2}}}))
 	w.must(Say("1"), Say("2"), Say("3"), Say("4"), Say("5"))
 	w.must(DropEvents(3, 4), Say("6"))
@@ -343,18 +343,18 @@ func TestTheFloorOfWhoHasLeftIsNotBeyondHisTime(t *testing.T) {
 }
 
 func TestAnEventIsOnTheWireAsItWasSaid(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Allow(&Grant{UserId: "ann", Number: 3, Readable: []*Span{{From: 1}}}))
 	w.must(Say("hello"))
 	wire := w.event(1).Wire()
-	if wire.Type != 0x7000 || wire.Seq != 1 || wire.At != w.turn.Now.UnixMilli() || wire.By != "ann" || string(wire.Body) != "\n\x05hello" {
+	if wire.Type != 0x7000 || wire.Seq != 1 || wire.At != w.env.Now.UnixMilli() || wire.By != "ann" || string(wire.Body) != "\n\x05hello" {
 		t.Errorf("wire = %v", wire)
 	}
 }
 
 func TestACommandWalksItsLogAsItStands(t *testing.T) {
 	var seen []uint64
-	w := newWorld(t, hook(entity.After(func(tx *entity.Tx, _ *Said) error {
+	w := newFixture(t, hook(entity.After(func(tx *entity.Tx, _ *Said) error {
 		seen = nil
 		tx.Events(1, 9, false, func(e *entity.Event) bool {
 			seen = append(seen, e.Seq)

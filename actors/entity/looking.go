@@ -10,7 +10,7 @@ func (v *View) LastBy(number uint32, after, through uint64) (seq, ordinal uint64
 		return 0, 0 // That is the server.
 	}
 	if head := v.Head(); head.Ordinal <= through { // Search from the end: active members have written recently.
-		v.messagesBefore(head.Seq+1, func(row loggedRow, h header) bool {
+		v.messagesBefore(head.Seq+1, func(row eventRow, h header) bool {
 			if row.seq > after && h.by == number {
 				seq, ordinal = row.seq, h.ordinal
 			}
@@ -18,7 +18,7 @@ func (v *View) LastBy(number uint32, after, through uint64) (seq, ordinal uint64
 		})
 		return seq, ordinal
 	}
-	v.messagesAfter(after, func(row loggedRow, h header) bool {
+	v.messagesAfter(after, func(row eventRow, h header) bool {
 		if h.ordinal <= through && h.by == number {
 			seq, ordinal = row.seq, h.ordinal
 		}
@@ -30,27 +30,27 @@ func (v *View) LastBy(number uint32, after, through uint64) (seq, ordinal uint64
 // LastCommitted finds the last event up to a seq whose stamp is at most until, and returns
 // its seq and stamp, or 0 if there is none. Stamps increase with seqs. It is only for
 // queries, because commands see no stamps.
-func (v *View) LastCommitted(through, until uint64) (seq, stamp uint64) {
-	first := func(row loggedRow) bool {
-		seq, stamp = row.seq, row.stamp()
+func (v *View) LastCommitted(through, until uint64) (seq, revision uint64) {
+	first := func(row eventRow) bool {
+		seq, revision = row.seq, row.revision()
 		return false
 	}
 	v.eventRows(1, through, true, first)
-	if seq == 0 || stamp <= until {
-		return seq, stamp
+	if seq == 0 || revision <= until {
+		return seq, revision
 	}
-	low, lowStamp, high := uint64(0), uint64(0), seq // The stamp at low is at most until, that at high is larger.
+	low, lowRevision, high := uint64(0), uint64(0), seq // The stamp at low is at most until, that at high is larger.
 	for low+1 < high {
 		middle := low + (high-low)/2
 		seq = 0
 		v.eventRows(middle, high-1, false, first)
-		if seq == 0 || stamp > until {
+		if seq == 0 || revision > until {
 			high = middle
 			continue
 		}
-		low, lowStamp = seq, stamp
+		low, lowRevision = seq, revision
 	}
-	return low, lowStamp
+	return low, lowRevision
 }
 
 // FirstSince returns a seq that divides the log at a time: all events below it are older,
@@ -63,7 +63,7 @@ func (v *View) FirstSince(at int64) uint64 {
 		middle := from + (through-from)/2
 		last := uint64(0) // The first event at or after the middle, if it is older.
 		v.walk(middle, through, func(seq uint64, h *header) bool {
-			if v.happened(seq, h.at) < at {
+			if v.eventTime(seq, h.at) < at {
 				last = seq
 			}
 			return false
@@ -80,7 +80,7 @@ func (v *View) FirstSince(at int64) uint64 {
 // ScanRawMessages yields the messages before a seq, newest first, with the number of their author. It looks up no names and decodes
 // nothing, so it is the way to read many messages. A body is only valid until yield returns, and says nothing about who may see it.
 func (v *View) ScanRawMessages(before uint64, yield func(seq uint64, author uint32, body []byte) bool) {
-	v.messagesBefore(before, func(row loggedRow, h header) bool {
+	v.messagesBefore(before, func(row eventRow, h header) bool {
 		_, body, _ := parseEvent(row.seq, row.val) // It has been parsed once.
 		return yield(row.seq, h.by, body)
 	})

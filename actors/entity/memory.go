@@ -23,18 +23,18 @@ type Memory struct {
 	version uint64 // Steps that wrote something
 	durable uint64 // the version up to which writes are durable
 
-	rows    map[string]*slot // cached and pending rows; val nil: the row does not exist
-	bytes   int              // of the rows, with slotBytes for each
-	pending []pendingRow     // rows of Steps that are not durable, oldest first
-	events  []loggedRow      // event rows that are not durable, sorted by seq
-	unsaved int              // bytes of these
-	cuts    []cut            // deletions that are not durable, oldest first
+	rows         map[string]*slot // cached and pending rows; val nil: the row does not exist
+	bytes        int              // of the rows, with slotBytes for each
+	pending      []pendingRow     // rows of Steps that are not durable, oldest first
+	events       []eventRow       // event rows that are not durable, sorted by seq
+	unsaved      int              // bytes of these
+	rangeDeletes []rangeDelete    // deletions that are not durable, oldest first
 
 	sweepAt int64 // when the next sweep is due, in Unix milliseconds; 0: unknown
 
-	requests requests
+	requests dedupCache
 
-	derived     map[any]derived
+	derived     map[any]derivedValue
 	derivedFrom map[uint32][]any
 
 	reader  Reader        // the durable view; nil until a Step needs it
@@ -72,7 +72,7 @@ const (
 // it at their end.
 func NewMemory(ref Ref, open func() (Reader, func())) *Memory {
 	m := &Memory{ref: ref, open: open}
-	m.forgetRows()
+	m.dropCachedRows()
 	return m
 }
 
@@ -100,18 +100,18 @@ func (m *Memory) MarkDurable(version uint64) {
 		return
 	}
 	m.durable = version
-	m.requests.durable(version)
+	m.requests.markDurable(version)
 	done := 0
 	for done < len(m.pending) && m.pending[done].version <= version {
 		done++
 	}
 	m.pending = slices.Delete(m.pending, 0, done)
-	m.dropEvents(func(l loggedRow) bool { return l.version <= version })
+	m.dropEvents(func(l eventRow) bool { return l.version <= version })
 	done = 0
-	for done < len(m.cuts) && m.cuts[done].version <= version {
+	for done < len(m.rangeDeletes) && m.rangeDeletes[done].version <= version {
 		done++
 	}
-	m.cuts = slices.Delete(m.cuts, 0, done)
+	m.rangeDeletes = slices.Delete(m.rangeDeletes, 0, done)
 }
 
 // trim empties the memory if it is too large. Rows that are not durable stay.
@@ -126,21 +126,21 @@ func (m *Memory) trim() {
 // feature may have left decoded rows half modified.
 func (m *Memory) DropCache() {
 	keep := m.rows
-	m.forgetRows()
+	m.dropCachedRows()
 	for _, p := range m.pending {
 		if s := keep[p.key]; m.rows[p.key] == nil {
-			m.rows[p.key] = &slot{val: s.val, version: s.version, stamped: s.stamped}
+			m.rows[p.key] = &slot{val: s.val, version: s.version, hasRevision: s.hasRevision}
 			m.bytes += len(p.key) + len(s.val) + slotBytes
 		}
 	}
-	m.requests.forget()
+	m.requests.dropCache()
 	m.scratch = nil
 	m.sweepAt = 0
 }
 
-func (m *Memory) forgetRows() {
+func (m *Memory) dropCachedRows() {
 	m.rows, m.bytes = map[string]*slot{}, 0
-	m.derived, m.derivedFrom = map[any]derived{}, map[uint32][]any{}
+	m.derived, m.derivedFrom = map[any]derivedValue{}, map[uint32][]any{}
 }
 
 // view opens the durable view for the rest of the Step.
@@ -172,7 +172,7 @@ func (m *Memory) load() error {
 		head.Seq--
 	}
 	m.head, m.loaded = head, true
-	m.reader = &prefetched{m.reader, readStretch(m.reader, rowKey(nil, m.ref, logTable+1, nil), ofLoading)}
+	m.reader = &prefetchReader{m.reader, prefetchRange(m.reader, rowKey(nil, m.ref, logTable+1, nil), loadPrefetch)}
 	return nil
 }
 
@@ -182,17 +182,17 @@ func (m *Memory) get(key []byte) *slot {
 		return s
 	}
 	var s *slot
-	if !inCuts(m.cuts, key) {
+	if !inRangeDeletes(m.rangeDeletes, key) {
 		s = readSlot(m.view(), key)
 	}
 	if s == nil {
 		s = &slot{}
 	}
-	m.remember(string(key), s)
+	m.cacheRow(string(key), s)
 	return s
 }
 
-func (m *Memory) remember(key string, s *slot) {
+func (m *Memory) cacheRow(key string, s *slot) {
 	if old, ok := m.rows[key]; ok {
 		m.bytes -= len(key) + len(old.val) + slotBytes
 	}
@@ -200,23 +200,23 @@ func (m *Memory) remember(key string, s *slot) {
 	m.bytes += len(key) + len(s.val) + slotBytes
 }
 
-// scanUnder scans the durable rows, replaced by the pending ones and by those in over, and
+// scanOverlay scans the durable rows, replaced by the pending ones and by those in over, and
 // without those that the Step has deleted.
-func (m *Memory) scanUnder(lower, upper []byte, reverse bool, over map[string]*slot, cuts []cut, yield func([]byte, *slot) bool) {
+func (m *Memory) scanOverlay(lower, upper []byte, reverse bool, over map[string]*slot, rangeDeletes []rangeDelete, yield func([]byte, *slot) bool) {
 	for _, p := range m.pending {
-		if _, ok := over[p.key]; !ok && inRange(p.key, lower, upper) && !inCuts(cuts, []byte(p.key)) {
+		if _, ok := over[p.key]; !ok && inRange(p.key, lower, upper) && !inRangeDeletes(rangeDeletes, []byte(p.key)) {
 			over[p.key] = m.rows[p.key]
 		}
 	}
-	cuts = slices.Concat(m.cuts, cuts)
-	mergeRows(m.view(), lower, upper, reverse, over, cuts, func(key []byte, s *slot) bool {
+	rangeDeletes = slices.Concat(m.rangeDeletes, rangeDeletes)
+	mergeRows(m.view(), lower, upper, reverse, over, rangeDeletes, func(key []byte, s *slot) bool {
 		if _, ok := over[string(key)]; ok {
 			return yield(key, s)
 		}
 		known := m.rows[string(key)]
 		if known == nil {
 			known = &slot{val: bytes.Clone(s.val)}
-			m.remember(string(key), known)
+			m.cacheRow(string(key), known)
 		}
 		return yield(key, known)
 	})
@@ -224,7 +224,7 @@ func (m *Memory) scanUnder(lower, upper []byte, reverse bool, over map[string]*s
 
 // mergeRows scans the rows of a view, without those in cuts, and replaced by those in over.
 // Values from the view are valid only until yield returns.
-func mergeRows(view Reader, lower, upper []byte, reverse bool, over map[string]*slot, cuts []cut, yield func([]byte, *slot) bool) {
+func mergeRows(view Reader, lower, upper []byte, reverse bool, over map[string]*slot, rangeDeletes []rangeDelete, yield func([]byte, *slot) bool) {
 	keys := slices.Collect(maps.Keys(over))
 	order := strings.Compare
 	if reverse {
@@ -240,7 +240,7 @@ func mergeRows(view Reader, lower, upper []byte, reverse bool, over map[string]*
 			}
 			keys = keys[1:]
 		}
-		if len(keys) > 0 && keys[0] == string(key) || inCuts(cuts, key) {
+		if len(keys) > 0 && keys[0] == string(key) || inRangeDeletes(rangeDeletes, key) {
 			return true // It is replaced, and yielded above, or deleted.
 		}
 		if val == nil { // The store may return that for an empty row, and a slot without a value is a row that does not exist.
@@ -250,7 +250,7 @@ func mergeRows(view Reader, lower, upper []byte, reverse bool, over map[string]*
 		return !stopped
 	})
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	for _, k := range keys {
 		if stopped || !emit(k) {
@@ -264,19 +264,19 @@ func inRange(key string, lower, upper []byte) bool {
 }
 
 // row returns the row of an event, which may be pending. If there is none, val is nil.
-func (m *Memory) row(seq uint64) loggedRow {
+func (m *Memory) row(seq uint64) eventRow {
 	if i, ok := m.findEvent(seq); ok {
 		return m.events[i]
 	}
 	key := logKey(nil, m.ref, seq)
-	if inCuts(m.cuts, key) {
-		return loggedRow{seq: seq}
+	if inRangeDeletes(m.rangeDeletes, key) {
+		return eventRow{seq: seq}
 	}
 	val, _, err := m.view().Get(key)
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
-	return loggedRow{seq: seq, val: val}
+	return eventRow{seq: seq, val: val}
 }
 
 // findEvent returns where an event is among the pending ones, or would be.
@@ -284,8 +284,8 @@ func (m *Memory) findEvent(seq uint64) (at int, ok bool) {
 	return sort.Find(len(m.events), func(i int) int { return cmp.Compare(seq, m.events[i].seq) })
 }
 
-// keepEvent adds a pending event, or replaces one that is rewritten.
-func (m *Memory) keepEvent(l loggedRow) {
+// addPendingEvent adds a pending event, or replaces one that is rewritten.
+func (m *Memory) addPendingEvent(l eventRow) {
 	m.unsaved += len(l.val)
 	if i, ok := m.findEvent(l.seq); ok {
 		m.unsaved -= len(m.events[i].val)
@@ -296,8 +296,8 @@ func (m *Memory) keepEvent(l loggedRow) {
 }
 
 // dropEvents removes some of the pending events.
-func (m *Memory) dropEvents(gone func(loggedRow) bool) {
-	m.events = slices.DeleteFunc(m.events, func(l loggedRow) bool {
+func (m *Memory) dropEvents(gone func(eventRow) bool) {
+	m.events = slices.DeleteFunc(m.events, func(l eventRow) bool {
 		if !gone(l) {
 			return false
 		}
@@ -306,33 +306,33 @@ func (m *Memory) dropEvents(gone func(loggedRow) bool) {
 	})
 }
 
-// keep adds the writes of a successful Step to the memory, and returns them for the commit
+// applyWrites adds the writes of a successful Step to the memory, and returns them for the commit
 // queue.
-func (m *Memory) keep(tx *Tx, extra []Write) []Write {
-	n := len(tx.cuts) + len(tx.logged) + len(tx.order) + len(tx.index) + len(extra)
+func (m *Memory) applyWrites(tx *Tx, extra []Write) []Write {
+	n := len(tx.rangeDeletes) + len(tx.logged) + len(tx.order) + len(tx.index) + len(extra)
 	if n == 0 {
 		return nil
 	}
 	m.version++
 	writes := make([]Write, 0, n)
-	for _, c := range tx.cuts {
-		writes = append(writes, m.keepCut(c))
+	for _, c := range tx.rangeDeletes {
+		writes = append(writes, m.applyRangeDelete(c))
 	}
 	if m.head.Seq == 0 && tx.head.Seq > 0 {
 		writes = append(writes, m.originRow())
 	}
 	for _, l := range tx.logged {
 		l.version = m.version
-		m.keepEvent(l)
-		writes = append(writes, Write{Key: logKey(make([]byte, 0, 24), m.ref, l.seq), Val: l.val, HasRevision: l.stamped, First: l.first})
+		m.addPendingEvent(l)
+		writes = append(writes, Write{Key: logKey(make([]byte, 0, 24), m.ref, l.seq), Val: l.val, HasRevision: l.hasRevision, First: l.first})
 	}
 	for _, key := range tx.order {
 		s := tx.local[key]
 		s.version = m.version
-		m.remember(key, s)
+		m.cacheRow(key, s)
 		m.pending = append(m.pending, pendingRow{m.version, key})
 		w := Write{Key: []byte(key), Val: s.val}
-		if s.stamped && !m.Mutant.Is(mutant.RevisionLost) {
+		if s.hasRevision && !m.Mutant.Is(mutant.RevisionLost) {
 			w.Val, w.HasRevision = bytes.Clone(s.val), true // The stamp is written into the copy while Steps read the original.
 		}
 		writes = append(writes, w)

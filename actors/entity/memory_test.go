@@ -17,7 +17,7 @@ import (
 func TestACommandReadsThroughEverythingThatIsNotStored(t *testing.T) {
 	for seed := range uint64(40) {
 		r := rand.New(rand.NewPCG(seed, 3))
-		w := newWorld(t)
+		w := newFixture(t)
 		w.must(Say("x"))
 		model := map[string]int64{}
 		for range 60 {
@@ -54,7 +54,7 @@ func TestACommandReadsThroughEverythingThatIsNotStored(t *testing.T) {
 				default:
 					prefix := key[:r.IntN(2)]
 					acts = append(acts, Scan(prefix))
-					wantTexts = append(wantTexts, listed(step, prefix))
+					wantTexts = append(wantTexts, formatCounts(step, prefix))
 				}
 			}
 			out := w.do(acts...)
@@ -65,8 +65,8 @@ func TestACommandReadsThroughEverythingThatIsNotStored(t *testing.T) {
 			model = step
 		}
 		w.settle()
-		if got := w.ask(&LookRequest{Acts: []*Act{Scan("")}}).Texts[0]; got != listed(model, "") {
-			t.Errorf("seed %d: stored %q, want %q", seed, got, listed(model, ""))
+		if got := w.ask(&LookRequest{Acts: []*Act{Scan("")}}).Texts[0]; got != formatCounts(model, "") {
+			t.Errorf("seed %d: stored %q, want %q", seed, got, formatCounts(model, ""))
 		}
 	}
 }
@@ -78,7 +78,7 @@ func total(model map[string]int64) (sum int64) {
 	return sum
 }
 
-func listed(model map[string]int64, prefix string) string {
+func formatCounts(model map[string]int64, prefix string) string {
 	var all []string
 	for _, key := range slices.Sorted(maps.Keys(model)) {
 		if strings.HasPrefix(key, prefix) {
@@ -101,7 +101,7 @@ func TestAScanBeginsAfterAKeyAndEndsWhenNobodyLooks(t *testing.T) {
 		}
 	}
 	from, limit := "", 99
-	w := newWorld(t, hook(entity.Before(func(tx *entity.Tx, r *DoRequest) error {
+	w := newFixture(t, hook(entity.Before(func(tx *entity.Tx, r *DoRequest) error {
 		if len(r.Acts) == 0 {
 			table.Put(tx, CountKey{Text: "bb"}, &Count{N: 9})
 			table.Delete(tx, CountKey{Text: "c"})
@@ -126,7 +126,7 @@ func TestAScanBeginsAfterAKeyAndEndsWhenNobodyLooks(t *testing.T) {
 }
 
 func TestWhatIsDurableIsNoLongerPending(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	m := w.memory(one)
 	if m.Pending() || !m.Empty() {
 		t.Error("a new memory has something")
@@ -156,7 +156,7 @@ func TestWhatIsDurableIsNoLongerPending(t *testing.T) {
 }
 
 func TestForgetKeepsWhatIsPending(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Set("old", 1), Say("x"))
 	w.held = true
 	w.must(Set("new", 2), Say("y"))
@@ -170,16 +170,16 @@ func TestForgetKeepsWhatIsPending(t *testing.T) {
 
 // Reading alone fills no memory, not even by asking for what is not there.
 func TestTheMemoryOfRowsIsBounded(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Set("a", 1), Say("x"))
-	most := 0
+	limit := 0
 	for i := range 3 * entity.MaxMemoryBytes / 128 / 5 {
 		w.must(Get(fmt.Sprint(i)), Get(fmt.Sprint("b", i)), Get(fmt.Sprint("c", i)), Get(fmt.Sprint("d", i)), Get(fmt.Sprint("e", i)))
 		bytes, _ := w.memory(one).RowBytes()
-		most = max(most, bytes)
+		limit = max(limit, bytes)
 	}
-	if most > entity.MaxMemoryBytes+2048 {
-		t.Errorf("it held %d bytes, the bound is %d", most, entity.MaxMemoryBytes)
+	if limit > entity.MaxMemoryBytes+2048 {
+		t.Errorf("it held %d bytes, the bound is %d", limit, entity.MaxMemoryBytes)
 	}
 	w.held = true
 	w.must(Write(3000))
@@ -207,7 +207,7 @@ func TestADerivedValueIsMadeAnewWhenItsTableChanges(t *testing.T) {
 		return n
 	})
 	var seen []int
-	w := newWorld(t, hook(entity.After(func(tx *entity.Tx, _ *Said) error {
+	w := newFixture(t, hook(entity.After(func(tx *entity.Tx, _ *Said) error {
 		seen = append(seen, size.Of(tx))
 		return nil
 	})))
@@ -242,7 +242,7 @@ func TestADerivedValueIsMadeAnewWhenItsTableChanges(t *testing.T) {
 
 // However often a Step asks for it, it costs what it took to make it, and that once.
 func TestADerivedValueIsChargedOnceInAStep(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for i := range 50 {
 		w.must(Allow(&Grant{UserId: fmt.Sprint("user", i), Readable: []*Span{{From: 1}}}))
 	}
@@ -266,7 +266,7 @@ func TestADerivedValueIsChargedOnceInAStep(t *testing.T) {
 }
 
 func TestARowThatIsStoredEmptyIsThere(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Set("zero", 0), Say("x"))
 	for range 2 {
 		if got := w.do(Scan("")).Reply.(*DoResponse).Texts[0]; got != "zero=0" {
@@ -277,7 +277,7 @@ func TestARowThatIsStoredEmptyIsThere(t *testing.T) {
 }
 
 func TestAViewIsOpenedOnlyByAStepThatNeedsOne(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Set("a", 1), Say("x"))
 	opened := 0
 	m := entity.NewMemory(one, func() (entity.Reader, func()) {
@@ -287,7 +287,7 @@ func TestAViewIsOpenedOnlyByAStepThatNeedsOne(t *testing.T) {
 	c := w.call(ann, &DoRequest{CounterId: 1, RequestId: "r", Acts: []*Act{Get("a"), Say("y")}})
 	for i, want := range []int{1, 1, 1} {
 		c.RequestID = fmt.Sprint(i)
-		if out := m.Step(w.reg, c, w.turn); out.Err != nil || opened != want {
+		if out := m.Step(w.reg, c, w.env); out.Err != nil || opened != want {
 			t.Errorf("step %d: %v, %d views, want %d", i, out.Err, opened, want)
 		}
 	}
@@ -297,7 +297,7 @@ func TestAViewIsOpenedOnlyByAStepThatNeedsOne(t *testing.T) {
 func TestBothDirectionsOfAnOverlayAgree(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 5))
 	for range 200 {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.must(Say("1"))
 		for range r.IntN(4) {
 			w.must(Say("x"))

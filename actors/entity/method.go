@@ -225,9 +225,9 @@ func (r *Registry) address(m *Method, caller Caller, req proto.Message) (*Call, 
 	return c, err
 }
 
-// outside returns the address of whoever answers a question outside of this server.
-func outside(t Tenant, req proto.Message) Ref {
-	return Ref{t, pb.Kind_OUTSIDE, number("outside", 0, string(req.ProtoReflect().Descriptor().FullName()))}
+// externalRef returns the address of whoever answers a question outside of this server.
+func externalRef(t Tenant, req proto.Message) Ref {
+	return Ref{t, pb.Kind_OUTSIDE, hashNumber("outside", 0, string(req.ProtoReflect().Descriptor().FullName()))}
 }
 
 // target returns the entity that must run c.
@@ -239,7 +239,7 @@ func (m *Method) target(c *Call, secret Secret) (Ref, *Error) {
 	case m.creates:
 		return Ref{t, m.On, secret.CreatedNumber(t, c.Caller.User, c.Caller.Device, c.RequestID)}, nil
 	case m.On == pb.Kind_OUTSIDE:
-		return outside(t, c.Req), nil
+		return externalRef(t, c.Req), nil
 	case m.pair != nil:
 		other := c.Req.ProtoReflect().Get(m.pair).String()
 		if !ValidUserID(other) {

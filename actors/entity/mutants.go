@@ -22,7 +22,7 @@ func (tx *Tx) watched() bool {
 // UndurableView returns a view with everything that the entity has written, durable or not.
 // Only mutants use it.
 func UndurableView(m *Memory, view Snapshot) Snapshot {
-	u := &undurable{Snapshot: view, over: map[string]*slot{}}
+	u := &dirtyView{Snapshot: view, over: map[string]*slot{}}
 	for _, p := range m.pending {
 		u.over[p.key] = m.rows[p.key]
 	}
@@ -32,19 +32,19 @@ func UndurableView(m *Memory, view Snapshot) Snapshot {
 	return u
 }
 
-type undurable struct {
+type dirtyView struct {
 	Snapshot
 	over map[string]*slot
 }
 
-func (u *undurable) Get(key []byte) ([]byte, bool, error) {
+func (u *dirtyView) Get(key []byte) ([]byte, bool, error) {
 	if s := u.over[string(key)]; s != nil {
 		return s.val, s.val != nil, nil
 	}
 	return u.Snapshot.Get(key)
 }
 
-func (u *undurable) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (u *dirtyView) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	over := map[string]*slot{}
 	for k, s := range u.over {
 		if inRange(k, lower, upper) {

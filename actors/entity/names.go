@@ -63,12 +63,12 @@ func ParsePhoneNumber(text string) (digits uint64, ok bool) {
 }
 
 // Truncate returns the longest beginning of a text that has at most most bytes and only whole characters.
-func Truncate(text string, most int) string {
-	if len(text) <= most {
+func Truncate(text string, limit int) string {
+	if len(text) <= limit {
 		return text
 	}
-	for most > 0 && !utf8.RuneStart(text[most]) {
-		most--
+	for limit > 0 && !utf8.RuneStart(text[limit]) {
+		limit--
 	}
-	return text[:max(most, 0)]
+	return text[:max(limit, 0)]
 }

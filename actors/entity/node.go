@@ -14,8 +14,8 @@ import (
 const nodeShard = 0xFFFF
 
 var (
-	stamped      = OneRow[pb.Stamped]()
-	tenanted     = TableBy[pb.TenantedKey]()
+	lastCommit   = OneRow[pb.Stamped]()
+	tenantTable  = TableBy[pb.TenantedKey]()
 	clusterNotes = TableBy[pb.ClusterNoteKey]()
 )
 
@@ -35,22 +35,22 @@ type CommitMeta struct {
 }
 
 // RevisionRow returns the write that stores the number and the time of a commit.
-func RevisionRow(stamp uint64, m CommitMeta) Write {
+func RevisionRow(revision uint64, m CommitMeta) Write {
 	row := pb.Stamped{
-		Stamp: stamp, At: m.At.UnixMilli(), Boot: m.Boot, Up: uint64(max(0, m.Uptime.Milliseconds())), Vouched: m.Synced, Recall: m.Refiring,
+		Stamp: revision, At: m.At.UnixMilli(), Boot: m.Boot, Up: uint64(max(0, m.Uptime.Milliseconds())), Vouched: m.Synced, Recall: m.Refiring,
 		Followers: m.Consumers, Doubted: m.UncertainSince, Lags: m.Lags,
 	}
 	val, err := row.MarshalVT()
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
-	return Write{Key: nodeKey(stamped.num), Val: val}
+	return Write{Key: nodeKey(lastCommit.num), Val: val}
 }
 
 // ReadRevision returns the number and the time of the last commit; 0 if there was
 // none.
-func ReadRevision(rows Reader) (stamp uint64, m CommitMeta, err error) {
-	val, ok, err := rows.Get(nodeKey(stamped.num))
+func ReadRevision(rows Reader) (revision uint64, m CommitMeta, err error) {
+	val, ok, err := rows.Get(nodeKey(lastCommit.num))
 	if err != nil || !ok {
 		return 0, m, err
 	}
@@ -70,9 +70,9 @@ func ReadRevision(rows Reader) (stamp uint64, m CommitMeta, err error) {
 func TenantRow(name string, t Tenant, lives uint64) Write {
 	val, err := (&pb.Tenanted{Number: uint32(t), Swept: lives}).MarshalVT()
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
-	return Write{Key: pb.TenantedKey{Tenant: name}.AppendTo(nodeKey(tenanted.num)), Val: val}
+	return Write{Key: pb.TenantedKey{Tenant: name}.AppendTo(nodeKey(tenantTable.num)), Val: val}
 }
 
 // ReadTenants returns the numbers of all tenants in the store, by name.
@@ -88,9 +88,9 @@ func ReadSwept(rows Reader) (map[Tenant]uint64, error) {
 }
 
 func readTenants(rows Reader, yield func(name string, row *pb.Tenanted)) error {
-	prefix := nodeKey(tenanted.num)
+	prefix := nodeKey(tenantTable.num)
 	var bad error
-	err := rows.Scan(prefix, after(prefix), false, func(key, val []byte) bool {
+	err := rows.Scan(prefix, prefixEnd(prefix), false, func(key, val []byte) bool {
 		var row pb.Tenanted
 		if bad = row.UnmarshalVT(val); bad != nil {
 			return false
@@ -109,7 +109,7 @@ func readTenants(rows Reader, yield func(name string, row *pb.Tenanted)) error {
 func ClusterRow(name string, text []byte) Write {
 	val, err := (&pb.ClusterNote{Text: text}).MarshalVT()
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	return Write{Key: pb.ClusterNoteKey{Name: name}.AppendTo(nodeKey(clusterNotes.num)), Val: val}
 }
@@ -130,19 +130,19 @@ var ErrNodeLost = errors.New("the store has lost the names of its tenants or the
 
 // CheckNode returns ErrNodeLost if there are entities of a tenant without a name, or without a commit.
 func CheckNode(rows Reader) error {
-	stamp, _, stampErr := ReadRevision(rows)
+	revision, _, revisionErr := ReadRevision(rows)
 	known, err := ReadTenants(rows)
 	named := slices.Collect(maps.Values(known))
-	err = errors.Join(stampErr, err)
+	err = errors.Join(revisionErr, err)
 	for shard := range uint16(Shards) {
 		prefix := binary.BigEndian.AppendUint16(nil, shard)
 		for t, more := Tenant(0), true; more && err == nil; {
 			more = false
-			err = rows.Scan(binary.BigEndian.AppendUint32(slices.Clip(prefix), uint32(t+1)), after(prefix), false, func(key, _ []byte) bool {
+			err = rows.Scan(binary.BigEndian.AppendUint32(slices.Clip(prefix), uint32(t+1)), prefixEnd(prefix), false, func(key, _ []byte) bool {
 				t, more = RefOfKey(key).Tenant, true
 				return false
 			})
-			if more && (stamp == 0 || !slices.Contains(named, t)) {
+			if more && (revision == 0 || !slices.Contains(named, t)) {
 				return ErrNodeLost
 			}
 		}
@@ -154,12 +154,12 @@ func CheckNode(rows Reader) error {
 // The first place is nil.
 func Entities(rows Reader, shard uint16, t Tenant, place []byte, yield func(ref Ref, next []byte) bool) error {
 	prefix := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint16(nil, shard), uint32(t))
-	lower, upper := max(string(place), string(prefix)), after(prefix)
+	lower, upper := max(string(place), string(prefix)), prefixEnd(prefix)
 	for more := true; more; {
 		more = false
 		err := rows.Scan([]byte(lower), upper, false, func(key, _ []byte) bool {
 			ref := RefOfKey(key)
-			next := after(refKey(nil, ref))
+			next := prefixEnd(refKey(nil, ref))
 			lower, more = string(next), yield(ref, next)
 			return false
 		})

@@ -28,8 +28,8 @@ func (s *InboxScan) Next(rows Reader, seeks int, yield func(*Tell)) (err error) 
 			lower = binary.BigEndian.AppendUint32(bytes.Clone(shard), 1) // The rows of the shard itself have tenant 0.
 		}
 		s.place = nil
-		err = rows.Scan(lower, after(shard), false, func(key, val []byte) bool {
-			s.place = lookAt(key, val, yield)
+		err = rows.Scan(lower, prefixEnd(shard), false, func(key, val []byte) bool {
+			s.place = visitInboxRow(key, val, yield)
 			return false
 		})
 		if s.place == nil {
@@ -43,17 +43,17 @@ func (s *InboxScan) Next(rows Reader, seeks int, yield func(*Tell)) (err error) 
 	return nil
 }
 
-// lookAt yields a row if it is a note, and returns the first key after it that can be one. Damaged notes are for kith verify.
-func lookAt(key, val []byte, yield func(*Tell)) (next []byte) {
+// visitInboxRow yields a row if it is a note, and returns the first key after it that can be one. Damaged notes are for kith verify.
+func visitInboxRow(key, val []byte, yield func(*Tell)) (next []byte) {
 	to := RefOfKey(key)
-	notes := tableKey(refKey(nil, to), heard.num)
+	notes := tableKey(refKey(nil, to), inbox.num)
 	switch {
-	case len(key) < entityBytes:
+	case len(key) < entityPrefixBytes:
 		return append(bytes.Clone(key), 0)
 	case bytes.Compare(key, notes) < 0:
 		return notes
 	case !bytes.HasPrefix(key, notes):
-		return after(refKey(nil, to))
+		return prefixEnd(refKey(nil, to))
 	}
 	var row pb.Heard
 	if rest := Key(key[len(notes):]); checkKey(tableOf(row.ProtoReflect().Descriptor()), rest) == nil && row.UnmarshalVT(val) == nil {

@@ -22,28 +22,28 @@ func checkSince(what string, since uint32) error {
 	return nil
 }
 
-// Numbers from firstOwn to lastOwn are for features that are no part of Kith, which never
+// Numbers from firstCustomNumber to lastCustomNumber are for features that are no part of Kith, which never
 // takes one of them. Those above are for Kith's tests.
 const (
-	firstOwn = 0x4000
-	lastOwn  = 0x6FFF
+	firstCustomNumber = 0x4000
+	lastCustomNumber  = 0x6FFF
 )
 
 // checkNumber reports an event or a table of which the next release of Kith may have the
 // number, or whose number is not for Kith.
 func checkNumber(what string, d protoreflect.MessageDescriptor, number uint32) error {
-	kith := ofKith(d)
-	if own := firstOwn <= number && number <= lastOwn; own != kith {
+	kith := isBuiltIn(d)
+	if own := firstCustomNumber <= number && number <= lastCustomNumber; own != kith {
 		return nil
 	}
 	if kith {
-		return fmt.Errorf("%s %s has the number %#02x, which is not for Kith: %#x to %#x are for the features of others", what, d.Name(), number, firstOwn, lastOwn)
+		return fmt.Errorf("%s %s has the number %#02x, which is not for Kith: %#x to %#x are for the features of others", what, d.Name(), number, firstCustomNumber, lastCustomNumber)
 	}
-	return fmt.Errorf("%s %s has the number %#02x, which is for Kith: take one from %#x to %#x", what, d.FullName(), number, firstOwn, lastOwn)
+	return fmt.Errorf("%s %s has the number %#02x, which is for Kith: take one from %#x to %#x", what, d.FullName(), number, firstCustomNumber, lastCustomNumber)
 }
 
-// ofKith reports whether a message is Kith's own, or of its tests.
-func ofKith(d protoreflect.MessageDescriptor) bool {
+// isBuiltIn reports whether a message is Kith's own, or of its tests.
+func isBuiltIn(d protoreflect.MessageDescriptor) bool {
 	return strings.HasPrefix(string(d.ParentFile().Package()), "kith.")
 }
 
@@ -54,14 +54,14 @@ const (
 	tableBlock = 8
 )
 
-// numbers says who has which number of one kind.
-type numbers map[uint32][]string
+// numberOwners says who has which number of one kind.
+type numberOwners map[uint32][]string
 
-func (n numbers) take(number uint32, name string) { n[number] = append(n[number], name) }
+func (n numberOwners) take(number uint32, name string) { n[number] = append(n[number], name) }
 
 // clashes returns a sentence for each number that is taken twice. The same
 // faults give the same sentences, whatever order they were found in.
-func (n numbers) clashes(kind string, block uint32) (errs []error) {
+func (n numberOwners) clashes(kind string, block uint32) (errs []error) {
 	for _, number := range slices.Sorted(maps.Keys(n)) {
 		names := slices.Sorted(slices.Values(n[number]))
 		if len(names) < 2 || number == 0 {
@@ -75,7 +75,7 @@ func (n numbers) clashes(kind string, block uint32) (errs []error) {
 
 // free is the first multiple of size above a number from which size numbers
 // are free.
-func (n numbers) free(above uint32, size uint32) uint32 {
+func (n numberOwners) free(above uint32, size uint32) uint32 {
 	start := above/size*size + size
 	for number := start; number < start+size; number++ {
 		if len(n[number]) > 0 {

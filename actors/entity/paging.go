@@ -21,7 +21,7 @@ func EncodedSize(m Message) int {
 	}
 	encoded, err := m.MarshalVT()
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	return len(encoded) + escapes(encoded)
 }

@@ -62,7 +62,7 @@ func keyParts(t *pb.Table, k Key) []KeyPart {
 	parts := make([]KeyPart, len(t.Key))
 	for i, name := range keyNames(t) {
 		n := partBytes(t.Key[i], k)
-		parts[i], k = KeyPart{name, partWords(t.Key[i], k[:n])}, k[n:]
+		parts[i], k = KeyPart{name, formatKeyPart(t.Key[i], k[:n])}, k[n:]
 	}
 	return parts
 }
@@ -98,8 +98,8 @@ func partBytes(p pb.Table_Part, k Key) int {
 	return size
 }
 
-// partWords formats a part.
-func partWords(p pb.Table_Part, part Key) string {
+// formatKeyPart formats a part.
+func formatKeyPart(p pb.Table_Part, part Key) string {
 	switch p {
 	case pb.Table_REST:
 		return hex.EncodeToString(part)

@@ -17,50 +17,50 @@ import (
 // A ClockLag is a time in which the server's time was behind.
 type ClockLag = pb.Lag
 
-var pasts = OneRow[pb.Past]() // only if there was such a clock
+var clockCorrections = OneRow[pb.Past]() // only if there was such a clock
 
-// notePast stores it if the last event has a time in the future, and runs the hooks of OnClockBack.
-func (tx *Tx) notePast() {
+// recordClockCorrection stores it if the last event has a time in the future, and runs the hooks of OnClockBack.
+func (tx *Tx) recordClockCorrection() {
 	now := tx.now.UnixMilli()
 	if tx.head.At <= now {
 		return
 	}
-	if past, ok := pasts.Get(tx); !ok || past.Through < tx.head.Seq || past.At > now {
-		pasts.Put(tx, &pb.Past{Through: tx.head.Seq, At: now})
-		for _, undo := range tx.reg.setBack[tx.ref.Kind] {
+	if past, ok := clockCorrections.Get(tx); !ok || past.Through < tx.head.Seq || past.At > now {
+		clockCorrections.Put(tx, &pb.Past{Through: tx.head.Seq, At: now})
+		for _, undo := range tx.reg.onClockBack[tx.ref.Kind] {
 			undo(tx)
 		}
 	}
 }
 
 // EventTime returns the time of an event, which is never later than now.
-func (v *View) EventTime(e *Event) time.Time { return time.UnixMilli(v.happened(e.Seq, e.At)) }
+func (v *View) EventTime(e *Event) time.Time { return time.UnixMilli(v.eventTime(e.Seq, e.At)) }
 
 const (
-	// skimmedByTime is how many messages LastUntil reads in a row before it leaps. One leap takes about as long.
-	skimmedByTime = 16
-	// skimmedAfterLeaps bounds those that it reads then. Only after a wrong clock are they more than twice as many.
-	skimmedAfterLeaps = 256
+	// linearScanLimit is how many messages LastUntil reads in a row before it leaps. One leap takes about as long.
+	linearScanLimit = 16
+	// scanLimitAfterGallop bounds those that it reads then. Only after a wrong clock are they more than twice as many.
+	scanLimitAfterGallop = 256
 )
 
 // LastUntil returns the last message before a seq that has happened up to a time, and when it has; 0: there is none. Times are
 // Unix milliseconds. It decodes no message.
 func (v *View) LastUntil(before uint64, until int64) (seq uint64, at int64) {
 	head := v.Head()
-	if at = v.happened(head.Seq, head.At); head.Message == head.Seq && head.Seq < before && at <= until {
+	if at = v.eventTime(head.Seq, head.At); head.Message == head.Seq && head.Seq < before && at <= until {
 		return head.Seq, at
 	}
-	left := skimmedByTime
-	look := func(row loggedRow, h header) bool {
-		if at, before = v.happened(row.seq, h.at), row.seq; at <= until {
+	left := linearScanLimit
+	look := func(row eventRow, h header) bool {
+		if at, before = v.eventTime(row.seq, h.at), row.seq; at <= until {
 			seq = row.seq
 		}
 		left--
 		return seq == 0 && left > 0
 	}
 	if v.messagesBefore(min(before, head.Message+1), look); seq == 0 && left == 0 {
-		left = skimmedAfterLeaps
-		v.messagesBefore(v.leapBack(before, until), look)
+		left = scanLimitAfterGallop
+		v.messagesBefore(v.gallopBack(before, until), look)
 	}
 	if seq == 0 {
 		return 0, 0
@@ -68,14 +68,14 @@ func (v *View) LastUntil(before uint64, until int64) (seq uint64, at int64) {
 	return seq, at
 }
 
-// leapBack returns a seq, at most before, from which on all has happened after a time, and which is not far above the first such one.
+// gallopBack returns a seq, at most before, from which on all has happened after a time, and which is not far above the first such one.
 // Its leaps grow until one is too far, and then halve. So the cost depends on how much has happened since, and not on the length of the log.
-func (v *View) leapBack(before uint64, until int64) uint64 {
-	for from, leap := uint64(1), uint64(4*skimmedByTime); before-from > 2*skimmedByTime; leap = min(4*leap, before) {
+func (v *View) gallopBack(before uint64, until int64) uint64 {
+	for from, leap := uint64(1), uint64(4*linearScanLimit); before-from > 2*linearScanLimit; leap = min(4*leap, before) {
 		to := before - min(leap, (before-from)/2)
 		older := false
 		v.walk(to, before-1, func(seq uint64, h *header) bool {
-			older = v.happened(seq, h.at) <= until
+			older = v.eventTime(seq, h.at) <= until
 			return false
 		})
 		if older {
@@ -87,19 +87,19 @@ func (v *View) leapBack(before uint64, until int64) uint64 {
 	return before
 }
 
-func (v *View) happened(seq uint64, at int64) int64 {
+func (v *View) eventTime(seq uint64, at int64) int64 {
 	now := v.now.UnixMilli()
 	if at <= now {
-		return min(now, v.caughtUp(at))
+		return min(now, v.correctedTime(at))
 	}
-	if past, ok := pasts.Get(v); ok && seq <= past.Through {
+	if past, ok := clockCorrections.Get(v); ok && seq <= past.Through {
 		return min(now, past.At)
 	}
 	return now
 }
 
-// caughtUp returns how late it may really have been at a time of the server, in Unix milliseconds.
-func (v *View) caughtUp(at int64) int64 {
+// correctedTime returns how late it may really have been at a time of the server, in Unix milliseconds.
+func (v *View) correctedTime(at int64) int64 {
 	if v.tx == nil {
 		return at // A query deletes nothing.
 	}
@@ -113,5 +113,5 @@ func (v *View) caughtUp(at int64) int64 {
 
 // CorrectedTime returns the time of a row, in Unix milliseconds, as Happened does that of an event.
 func (v *View) CorrectedTime(at int64) time.Time {
-	return time.UnixMilli(min(v.now.UnixMilli(), v.caughtUp(at)))
+	return time.UnixMilli(min(v.now.UnixMilli(), v.correctedTime(at)))
 }

@@ -10,7 +10,7 @@ import (
 // work only with the key for which they were made, so it comes from the secret of the store that has them.
 func (s Secret) PushKey(t Tenant) *ecdsa.PrivateKey {
 	for try := 0; ; try++ { // One hash in 2^32 is no key.
-		if key, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), s.seal("vapid", t, strconv.Itoa(try))); err == nil {
+		if key, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), s.mac("vapid", t, strconv.Itoa(try))); err == nil {
 			return key
 		}
 	}
@@ -20,7 +20,7 @@ func (s Secret) PushKey(t Tenant) *ecdsa.PrivateKey {
 func (v *View) PublicPushKey() []byte {
 	point, err := v.reg.secret.PushKey(v.ref.Tenant).PublicKey.Bytes()
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	return point
 }

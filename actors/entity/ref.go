@@ -59,7 +59,7 @@ func ParseRef(s string) (Ref, bool) {
 
 // Name returns the Ref of a username. It ignores case.
 func Name(t Tenant, username string) Ref {
-	return Ref{t, pb.Kind_NAME, number("name", t, strings.ToLower(username))}
+	return Ref{t, pb.Kind_NAME, hashNumber("name", t, strings.ToLower(username))}
 }
 
 // TenantRef returns the entity with what belongs to a tenant itself, such as its server keys. The space
@@ -69,7 +69,7 @@ func TenantRef(t Tenant) Ref { return Name(t, "server keys") }
 // UserNumber returns the number of a user, which is 52 bits of a hash of their subject. The
 // user's row has the subject, so that another one with the same number is refused.
 func UserNumber(t Tenant, subject string) uint64 {
-	n := number("user", t, subject)
+	n := hashNumber("user", t, subject)
 	switch {
 	case IsAssistant(subject):
 		return n | FirstAssistant
@@ -119,7 +119,7 @@ func (s Secret) CreatedNumber(t Tenant, user, device, requestID string) uint64 {
 // The plus keeps it apart from all usernames.
 func (s Secret) HashedName(t Tenant, purpose string, parts ...string) string {
 	const bytes = 16 // So many that no two have the same.
-	return "+" + hex.EncodeToString(s.seal(purpose, t, parts...)[:bytes])
+	return "+" + hex.EncodeToString(s.mac(purpose, t, parts...)[:bytes])
 }
 
 // HashPhone is Sealed for a phone number.
@@ -128,26 +128,26 @@ func (s Secret) HashPhone(t Tenant, digits uint64) string {
 }
 
 func (s Secret) number(purpose string, t Tenant, parts ...string) uint64 {
-	return fold(s.seal(purpose, t, parts...))
+	return fold(s.mac(purpose, t, parts...))
 }
 
-func (s Secret) seal(purpose string, t Tenant, parts ...string) []byte {
+func (s Secret) mac(purpose string, t Tenant, parts ...string) []byte {
 	mac := hmac.New(sha256.New, s[:])
-	_, _ = mac.Write(joined(purpose, t, parts)) // A hash never fails.
+	_, _ = mac.Write(hashInput(purpose, t, parts)) // A hash never fails.
 	return mac.Sum(nil)
 }
 
-// number hashes its arguments.
-func number(purpose string, t Tenant, parts ...string) uint64 {
-	sum := sha256.Sum256(joined(purpose, t, parts))
+// hashNumber hashes its arguments.
+func hashNumber(purpose string, t Tenant, parts ...string) uint64 {
+	sum := sha256.Sum256(hashInput(purpose, t, parts))
 	return fold(sum[:])
 }
 
 // fold returns a number from 1 to 2^52-1 from a hash.
 func fold(sum []byte) uint64 { return max(1, binary.BigEndian.Uint64(sum)>>(64-NumberBits)) }
 
-// joined encodes its arguments so that different ones never give the same bytes.
-func joined(purpose string, t Tenant, parts []string) []byte {
+// hashInput encodes its arguments so that different ones never give the same bytes.
+func hashInput(purpose string, t Tenant, parts []string) []byte {
 	b := make([]byte, 0, 128)
 	b = append(b, purpose...)
 	b = binary.BigEndian.AppendUint32(b, uint32(t))

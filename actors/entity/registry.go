@@ -21,20 +21,20 @@ const protoPackage = "kith.v1"
 // A Registry holds every method, hook, event and table of a server. It does
 // not change once built, so it needs no lock.
 type Registry struct {
-	byName    map[string]*Method
-	byReq     map[protoreflect.FullName]*Method
-	events    *eventTypes
-	tables    map[uint32]protoreflect.MessageType // of the rows, by number
-	limited   []limited
-	changes   []*change
-	setBack   map[pb.Kind][]func(*Tx)
-	exported  []exportedTable
-	kinds     map[pb.Kind]*KindRules
-	checks    map[pb.Kind][]featureCheck
-	defined   map[any]definition   // by definitionKey
-	followers map[string]*Consumer // by name
-	secret    Secret
-	Mutant    mutant.Switch // for tests: a mutant of queries, set before the first call
+	byName      map[string]*Method
+	byReq       map[protoreflect.FullName]*Method
+	events      *eventTypes
+	tables      map[uint32]protoreflect.MessageType // of the rows, by number
+	ttlTables   []ttlTable
+	policyHooks []*policyHook
+	onClockBack map[pb.Kind][]func(*Tx)
+	exported    []exportedTable
+	kinds       map[pb.Kind]*KindRules
+	checks      map[pb.Kind][]featureCheck
+	defined     map[any]definition   // by definitionKey
+	consumers   map[string]*Consumer // by name
+	secret      Secret
+	Mutant      mutant.Switch // for tests: a mutant of queries, set before the first call
 }
 
 // WithSecret is the same Registry for a store that has a secret.
@@ -60,7 +60,7 @@ func New(features ...Feature) (*Registry, error) {
 			if p.out == nil {
 				continue
 			}
-			if d := p.in.ProtoReflect().Descriptor(); !ofKith(d) {
+			if d := p.in.ProtoReflect().Descriptor(); !isBuiltIn(d) {
 				packages = append(packages, d.ParentFile().Package())
 			}
 		}
@@ -76,23 +76,23 @@ func NewIn(pkg string, features ...Feature) (*Registry, error) {
 
 func newIn(packages []protoreflect.FullName, features []Feature) (*Registry, error) {
 	r := &Registry{
-		byName:    map[string]*Method{},
-		byReq:     map[protoreflect.FullName]*Method{},
-		kinds:     map[pb.Kind]*KindRules{},
-		checks:    map[pb.Kind][]featureCheck{},
-		setBack:   map[pb.Kind][]func(*Tx){},
-		defined:   map[any]definition{},
-		followers: map[string]*Consumer{},
-		tables:    tablesOf(protoregistry.GlobalTypes),
+		byName:      map[string]*Method{},
+		byReq:       map[protoreflect.FullName]*Method{},
+		kinds:       map[pb.Kind]*KindRules{},
+		checks:      map[pb.Kind][]featureCheck{},
+		onClockBack: map[pb.Kind][]func(*Tx){},
+		defined:     map[any]definition{},
+		consumers:   map[string]*Consumer{},
+		tables:      tablesOf(protoregistry.GlobalTypes),
 	}
 	r.exported = exportedTables(r.tables)
 	for _, f := range features {
 		for _, p := range f.Parts {
 			if p.change != nil {
-				r.changes = append(r.changes, p.change)
+				r.policyHooks = append(r.policyHooks, p.change)
 			}
-			if p.setBack != nil {
-				r.setBack[p.kind] = append(r.setBack[p.kind], p.setBack)
+			if p.onClockBack != nil {
+				r.onClockBack[p.kind] = append(r.onClockBack[p.kind], p.onClockBack)
 			}
 			if p.check != nil {
 				r.checks[p.kind] = append(r.checks[p.kind], featureCheck{f.Name, p.check})
@@ -105,8 +105,8 @@ func newIn(packages []protoreflect.FullName, features []Feature) (*Registry, err
 	events, err := newEventTypes(protoregistry.GlobalTypes)
 	r.events = events
 	errs = append(errs, r.addHooks(features)...)
-	errs = append(errs, r.addFollowers(features)...)
-	r.limited = limitedTables(r.tables)
+	errs = append(errs, r.addConsumers(features)...)
+	r.ttlTables = ttlTables(r.tables)
 	absent := func(pkg protoreflect.FullName) bool { return !slices.Contains(packages, pkg) }
 	return r, errors.Join(append(errs, err, checkTables(protoregistry.GlobalTypes, absent), policy.CheckDeclarations())...)
 }
@@ -114,7 +114,7 @@ func newIn(packages []protoreflect.FullName, features []Feature) (*Registry, err
 func (r *Registry) addMethods(packages []protoreflect.FullName, features []Feature) (errs []error) {
 	rpcs := map[protoreflect.FullName]protoreflect.MethodDescriptor{}
 	for _, pkg := range slices.Compact(slices.Sorted(slices.Values(packages))) {
-		maps.Copy(rpcs, declared(pkg))
+		maps.Copy(rpcs, declaredRPCs(pkg))
 	}
 	for _, f := range features {
 		for _, p := range f.Parts {
@@ -184,8 +184,8 @@ func (r *Registry) addHooks(features []Feature) (errs []error) {
 	return errs
 }
 
-// declared returns every rpc of a proto package, by request type.
-func declared(pkg protoreflect.FullName) map[protoreflect.FullName]protoreflect.MethodDescriptor {
+// declaredRPCs returns every rpc of a proto package, by request type.
+func declaredRPCs(pkg protoreflect.FullName) map[protoreflect.FullName]protoreflect.MethodDescriptor {
 	rpcs := map[protoreflect.FullName]protoreflect.MethodDescriptor{}
 	protoregistry.GlobalFiles.RangeFilesByPackage(pkg, func(f protoreflect.FileDescriptor) bool {
 		for i := range f.Services().Len() {
@@ -199,9 +199,9 @@ func declared(pkg protoreflect.FullName) map[protoreflect.FullName]protoreflect.
 	return rpcs
 }
 
-// declaring returns the messages that is is true of, by name: the registry of
+// findMessages returns the messages that is is true of, by name: the registry of
 // types has no order.
-func declaring(types *protoregistry.Types, is func(protoreflect.MessageDescriptor) bool) (all []protoreflect.MessageDescriptor) {
+func findMessages(types *protoregistry.Types, is func(protoreflect.MessageDescriptor) bool) (all []protoreflect.MessageDescriptor) {
 	types.RangeMessages(func(mt protoreflect.MessageType) bool {
 		if is(mt.Descriptor()) {
 			all = append(all, mt.Descriptor())

@@ -17,11 +17,11 @@ func TestAnswersInTheLogTakeNoRows(t *testing.T) {
 	const messages = 5000 // More than are kept apart in memory.
 	for i := range messages {
 		out := w.request(ann, fmt.Sprint(i), Say("x"))
-		if wantNew(t, "a message", out); i > 0 && i%entity.StretchEvents != entity.StretchEvents-1 && len(out.Writes) > 1 {
+		if wantNew(t, "a message", out); i > 0 && i%entity.SegmentEvents != entity.SegmentEvents-1 && len(out.Writes) > 1 {
 			t.Fatalf("message %d takes %d rows", i+1, len(out.Writes))
 		}
 	}
-	if got, want := w.rows(one, requestedTable), messages/entity.StretchEvents; got != want {
+	if got, want := w.rows(one, requestTable), messages/entity.SegmentEvents; got != want {
 		t.Errorf("%d rows are about requests, want %d", got, want)
 	}
 	for _, reload := range []bool{false, true} {
@@ -39,7 +39,7 @@ func TestAnswersInTheLogTakeNoRows(t *testing.T) {
 }
 
 // answer is what the row of an event says of a request.
-func (w *world) answer(seq uint64) entity.RowReply {
+func (w *fixture) answer(seq uint64) entity.RowReply {
 	row, _, err := w.store.Rows().Get(entity.LogKey(one, seq))
 	if err != nil {
 		w.Fatal(err)
@@ -58,7 +58,7 @@ func TestARequestOutlivesItsEvent(t *testing.T) {
 			w := newSigned(t)
 			wantNew(t, name, w.request(ann, "r", Say("x")))
 			wantNew(t, name, w.request(bob, "r", Say("x")))
-			if !w.answer(1).Given || w.rows(one, requestedTable) != 0 {
+			if !w.answer(1).Given || w.rows(one, requestTable) != 0 {
 				t.Errorf("%s: the event says nothing of the request, or a row does", name)
 			}
 			w.must(end)
@@ -72,7 +72,7 @@ func TestARequestOutlivesItsEvent(t *testing.T) {
 			wantRepeat(t, name, w.request(bob, "r", Say("x")), 2)
 			wantCode(t, w.request(ann, "r", Say("another")).Err, entity.Conflict)
 			w.sweepFor(3 * 24 * time.Hour)
-			if got := w.rows(one, requestedTable); got != 0 {
+			if got := w.rows(one, requestTable); got != 0 {
 				t.Errorf("%s: %d rows are left after the window", name, got)
 			}
 			wantNew(t, name+", after the window", w.request(ann, "r", Say("x")))
@@ -81,8 +81,8 @@ func TestARequestOutlivesItsEvent(t *testing.T) {
 	w := newSigned(t)
 	wantNew(t, "old", w.request(ann, "r", Say("x")))
 	w.must(Say("y"))
-	w.turn.Now = w.turn.Now.AddDate(0, 0, 3)
-	if w.must(DropEvents(1, 1)); w.rows(one, requestedTable) != 0 {
+	w.env.Now = w.env.Now.AddDate(0, 0, 3)
+	if w.must(DropEvents(1, 1)); w.rows(one, requestTable) != 0 {
 		t.Error("a request that is past the window gets a row")
 	}
 }
@@ -100,9 +100,9 @@ func TestRequestsAreTheSameWithAColdMemory(t *testing.T) {
 			case p < 2:
 				w.restart()
 			case p < 4:
-				w.turn.Now = w.turn.Now.Add(time.Duration(rng.IntN(30)) * time.Hour)
+				w.env.Now = w.env.Now.Add(time.Duration(rng.IntN(30)) * time.Hour)
 			case p == 4: // It was ahead.
-				w.turn.Now = w.turn.Now.Add(-time.Duration(rng.IntN(60)) * time.Hour)
+				w.env.Now = w.env.Now.Add(-time.Duration(rng.IntN(60)) * time.Hour)
 			}
 			acts := []*Act{Say("x")}
 			switch h := head(); {
@@ -117,7 +117,7 @@ func TestRequestsAreTheSameWithAColdMemory(t *testing.T) {
 			}
 			by := []entity.Caller{ann, bob}[rng.IntN(2)]
 			c := w.call(by, &TallyRequest{CounterId: 1, RequestId: id, Acts: acts})
-			cold := spell(entity.NewMemory(one, w.open).Step(w.reg, c, w.turn))
+			cold := spell(entity.NewMemory(one, w.open).Step(w.reg, c, w.env))
 			out := w.step(c)
 			if out.Repeat {
 				repeats++
@@ -126,7 +126,7 @@ func TestRequestsAreTheSameWithAColdMemory(t *testing.T) {
 				t.Fatalf("seed %d, step %d: the same rows gave\n%s\nwarm, and cold\n%s", seed, i, warm, cold)
 			}
 		}
-		if repeats < 20 || head() < 2*entity.StretchEvents {
+		if repeats < 20 || head() < 2*entity.SegmentEvents {
 			t.Errorf("seed %d: %d repeats and %d events are not enough", seed, repeats, head())
 		}
 	}
@@ -135,7 +135,7 @@ func TestRequestsAreTheSameWithAColdMemory(t *testing.T) {
 // Where there are too many for a moderate memory, requests get rows again.
 func TestAVeryBusyLogIsBounded(t *testing.T) {
 	w := newSigned(t)
-	n := entity.StretchEvents * (entity.MaxLists + 10)
+	n := entity.SegmentEvents * (entity.MaxLists + 10)
 	for i := range n {
 		w.request(ann, fmt.Sprint(i), Say("x"))
 	}
@@ -149,7 +149,7 @@ func TestAVeryBusyLogIsBounded(t *testing.T) {
 	if _, bytes := w.memory(one).RowBytes(); bytes > entity.MaxRequestBytes {
 		t.Errorf("%d bytes are held", bytes)
 	}
-	w.turn.Now = w.turn.Now.AddDate(0, 0, 2)
+	w.env.Now = w.env.Now.AddDate(0, 0, 2)
 	wantNew(t, "two days later", w.request(ann, "later", Say("x")))
 	wantNew(t, "and then", w.request(ann, "then", Say("x")))
 	if !w.answer(uint64(n) + 2).Given {
@@ -174,20 +174,20 @@ func TestAnAnswerIsItsAuthorsAlone(t *testing.T) {
 
 func TestAnswersOfAClockThatIsSetBack(t *testing.T) {
 	w := newSigned(t)
-	start := w.turn.Now
+	start := w.env.Now
 	wantNew(t, "the first", w.request(ann, "r", Say("x")))
-	for range entity.StretchEvents {
-		wantNew(t, "another", w.request(ann, fmt.Sprint(w.turn.Now.Unix()), Say("x")))
-		w.turn.Now = w.turn.Now.Add(time.Second)
+	for range entity.SegmentEvents {
+		wantNew(t, "another", w.request(ann, fmt.Sprint(w.env.Now.Unix()), Say("x")))
+		w.env.Now = w.env.Now.Add(time.Second)
 	}
-	w.turn.Now = start.AddDate(0, 0, 3)
+	w.env.Now = start.AddDate(0, 0, 3)
 	wantNew(t, "after the window", w.request(ann, "r", Say("y")))
-	w.turn.Now = start.Add(time.Hour)
+	w.env.Now = start.Add(time.Hour)
 	w.must(Revise(1, "z")) // The first result is to be had again.
-	wantRepeat(t, "the last", w.request(ann, "r", Say("y")), entity.StretchEvents+2)
+	wantRepeat(t, "the last", w.request(ann, "r", Say("y")), entity.SegmentEvents+2)
 	// The list of the first stretch is gone, for whoever remembers it, too.
 	second := w.call(ann, &TallyRequest{CounterId: 1, RequestId: fmt.Sprint(start.Unix()), Acts: []*Act{Say("x")}})
-	cold := spell(entity.NewMemory(one, w.open).Step(w.reg, second, w.turn))
+	cold := spell(entity.NewMemory(one, w.open).Step(w.reg, second, w.env))
 	if warm := spell(w.step(second)); warm != cold {
 		t.Errorf("the same rows gave\n%s\nwarm, and cold\n%s", warm, cold)
 	}
@@ -195,15 +195,15 @@ func TestAnswersOfAClockThatIsSetBack(t *testing.T) {
 
 func TestVerifyMissesARequestThatIsInNoList(t *testing.T) {
 	w := newSigned(t)
-	for i := range entity.StretchEvents {
+	for i := range entity.SegmentEvents {
 		wantNew(t, "a message", w.request(ann, fmt.Sprint(i), Say("x")))
 	}
-	w.commit(entity.RevisionRow(w.stamp, entity.CommitMeta{At: w.turn.Now}), entity.TenantRow("acme", 1, 0))
+	w.commit(entity.RevisionRow(w.revision, entity.CommitMeta{At: w.env.Now}), entity.TenantRow("acme", 1, 0))
 	if found, _ := w.verify(); found != "" {
 		t.Errorf("found\n%s\nin a store that is whole", found)
 	}
-	lower, _ := entity.Range(one, requestedTable)
-	list := entity.Key(lower).U32(uint32(w.turn.Now.Unix() / (8 * 3600))).U64(0).U64(0)
+	lower, _ := entity.Range(one, requestTable)
+	list := entity.Key(lower).U32(uint32(w.env.Now.Unix() / (8 * 3600))).U64(0).U64(0)
 	w.commit(entity.Write{Key: list, Val: []byte{}})
 	if found, _ := w.verify(); !strings.Contains(found, "event 1 has the result of a request that is missing in the list of its stretch") {
 		t.Errorf("found\n%s\nwhere a list is empty", found)

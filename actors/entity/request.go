@@ -15,7 +15,7 @@ import (
 	"kith/actors/pb"
 )
 
-// requests stores the results of commands with request ids, so that a retry gets the first
+// dedupCache stores the results of commands with request ids, so that a retry gets the first
 // result. Most are stored in the log (see replies). The others, for instance of commands
 // that emit nothing, have rows of their own. These are in buckets of time, so that expired
 // ones are deleted as a range. For each user who sends a request, the hashes of their recent
@@ -25,27 +25,27 @@ import (
 // The set takes 24 bytes for each request and has no pointers for the garbage collector.
 // With the replies it was 250 bytes, which caused a third of the garbage collection of a busy
 // server.
-type requests struct {
-	seen    []seen            // sorted by bucket
-	words   int               // in seen
-	pending []requested       // not durable, oldest first
-	loaded  map[uint64]loaded // by user number
-	swept   uint32            // all buckets before this one are deleted
-	replies replies
+type dedupCache struct {
+	seen    []bucketSet             // sorted by bucket
+	count   int                     // in seen
+	pending []requestRecord         // not durable, oldest first
+	loaded  map[uint64]userCoverage // by user number
+	swept   uint32                  // all buckets before this one are deleted
+	replies replyIndex
 }
 
-// seen has the requests of one bucket by the loaded users. It may have more than were made,
+// bucketSet has the requests of one bucket by the loaded users. It may have more than were made,
 // because each one that is found here is then read.
-type seen struct {
-	bucket uint32
-	words  map[uint64]struct{}
+type bucketSet struct {
+	bucket       uint32
+	fingerprints map[uint64]struct{}
 }
 
-// loaded says whether all requests of a user since a bucket are in seen. If whole is false,
+// userCoverage says whether all requests of a user since a bucket are in seen. If whole is false,
 // there were too many.
-type loaded struct {
-	from  uint32
-	whole bool
+type userCoverage struct {
+	from     uint32
+	complete bool
 }
 
 // requestKey identifies a request: the user, and a hash of their device and the request id.
@@ -54,11 +54,11 @@ type requestKey struct {
 	hash uint64 // 0: the call has no request id
 }
 
-// word returns a hash of the key for the sets.
-func (k requestKey) word() uint64 { return k.hash ^ mix(k.user) }
+// fingerprint returns a hash of the key for the sets.
+func (k requestKey) fingerprint() uint64 { return k.hash ^ mix(k.user) }
 
-// requested is a request with its result.
-type requested struct {
+// requestRecord is a request with its result.
+type requestRecord struct {
 	key     requestKey
 	bucket  uint32
 	request uint32 // hash of the canonical request
@@ -78,16 +78,16 @@ const maxRequestBytes = 1 << 20
 // requestBytes is the memory of a request in a set.
 const requestBytes = 24
 
-// maxLoaded is how many requests of a user are loaded at most, which takes some milliseconds.
+// maxLoadedRequests is how many requests of a user are loaded at most, which takes some milliseconds.
 // Loaded requests take at most half of maxRequestBytes, so that there is room for new ones.
-const maxLoaded = 16 << 10
+const maxLoadedRequests = 16 << 10
 
-var requestedTable = TableBy[pb.RequestedKey]()
+var requestTable = TableBy[pb.RequestedKey]()
 
 func bucketOf(t time.Time) uint32 { return uint32(t.Unix() / (bucketHours * 3600)) }
 
-// originOf hashes device and request id; 0: there is no request id.
-func originOf(c *Call) uint64 {
+// requestIDHash hashes device and request id; 0: there is no request id.
+func requestIDHash(c *Call) uint64 {
 	if c.RequestID == "" {
 		return 0
 	}
@@ -101,15 +101,15 @@ func originOf(c *Call) uint64 {
 
 // find looks up a call. It returns how the call will be stored, and the stored request if it
 // was made before, or nil. For a call without a request id that is always nil.
-func (q *requests) find(m *Memory, r *Registry, c *Call, turn Env) (asked requested, known *requested) {
-	asked.key = requestKey{c.Caller.Number, originOf(c)}
+func (q *dedupCache) find(m *Memory, r *Registry, c *Call, env Env) (asked requestRecord, known *requestRecord) {
+	asked.key = requestKey{c.Caller.Number, requestIDHash(c)}
 	if asked.key.hash == 0 {
 		return asked, nil
 	}
-	asked.bucket, asked.request = bucketOf(turn.Now), requestHash(m, c)
-	oldest := bucketOf(turn.Now.Add(-RequestWindow.Of(turn.Policy)))
+	asked.bucket, asked.request = bucketOf(env.Now), requestHash(m, c)
+	oldest := bucketOf(env.Now.Add(-RequestWindow.Of(env.Policy)))
 	from := max(oldest, q.swept) // Everything before it is deleted, or its deletion is pending.
-	scratch := func() *Tx { return m.scratchTx(r, c, turn) }
+	scratch := func() *Tx { return m.scratchTx(r, c, env) }
 	if !q.replies.loaded || from < q.replies.from {
 		q.replies.load(m, q, scratch(), from)
 	}
@@ -117,16 +117,16 @@ func (q *requests) find(m *Memory, r *Registry, c *Call, turn Env) (asked reques
 }
 
 // findRow looks for a request that has a row, since a bucket.
-func (q *requests) findRow(m *Memory, k requestKey, from uint32) *requested {
+func (q *dedupCache) findRow(m *Memory, k requestKey, from uint32) *requestRecord {
 	had, ok := q.loaded[k.user]
 	if !ok || from < had.from {
-		had = loaded{from, m.Mutant.Is(mutant.RequestsForgotten) || q.load(m, k.user, from)}
+		had = userCoverage{from, m.Mutant.Is(mutant.RequestsForgotten) || q.load(m, k.user, from)}
 		if q.loaded == nil {
-			q.loaded = map[uint64]loaded{}
+			q.loaded = map[uint64]userCoverage{}
 		}
 		q.loaded[k.user] = had
 	}
-	if had.whole && !q.has(k, from) {
+	if had.complete && !q.has(k, from) {
 		return nil
 	}
 	for i := len(q.pending) - 1; i >= 0; i-- {
@@ -138,9 +138,9 @@ func (q *requests) findRow(m *Memory, k requestKey, from uint32) *requested {
 }
 
 // has reports whether a loaded user may have made a request since a bucket.
-func (q *requests) has(k requestKey, from uint32) bool {
+func (q *dedupCache) has(k requestKey, from uint32) bool {
 	for _, s := range q.seen {
-		if _, ok := s.words[k.word()]; ok && s.bucket >= from {
+		if _, ok := s.fingerprints[k.fingerprint()]; ok && s.bucket >= from {
 			return true
 		}
 	}
@@ -148,15 +148,15 @@ func (q *requests) has(k requestKey, from uint32) bool {
 }
 
 // add adds a request to the sets.
-func (q *requests) add(k requestKey, bucket uint32) {
-	i, ok := slices.BinarySearchFunc(q.seen, bucket, func(s seen, b uint32) int { return cmp.Compare(s.bucket, b) })
+func (q *dedupCache) add(k requestKey, bucket uint32) {
+	i, ok := slices.BinarySearchFunc(q.seen, bucket, func(s bucketSet, b uint32) int { return cmp.Compare(s.bucket, b) })
 	if !ok {
-		q.seen = slices.Insert(q.seen, i, seen{bucket, map[uint64]struct{}{}})
+		q.seen = slices.Insert(q.seen, i, bucketSet{bucket, map[uint64]struct{}{}})
 	}
-	words := q.seen[i].words
+	words := q.seen[i].fingerprints
 	before := len(words)
-	words[k.word()] = struct{}{}
-	q.words += len(words) - before
+	words[k.fingerprint()] = struct{}{}
+	q.count += len(words) - before
 }
 
 // requestHash hashes the method and the encoded request. The request includes its id, so
@@ -165,7 +165,7 @@ func requestHash(m *Memory, c *Call) uint32 {
 	b := append(append(m.scratch[:0], c.Method.Name...), 0)
 	b, err := appendMessage(b, c.Req.(Message))
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	if cap(b) <= maxScratchBytes {
 		m.scratch = b
@@ -175,8 +175,8 @@ func requestHash(m *Memory, c *Call) uint32 {
 
 // load adds the requests of a user since a bucket to the sets. It returns false if there are
 // too many.
-func (q *requests) load(m *Memory, user uint64, from uint32) bool {
-	most := min(maxLoaded, maxRequestBytes/2/requestBytes-q.words)
+func (q *dedupCache) load(m *Memory, user uint64, from uint32) bool {
+	limit := min(maxLoadedRequests, maxRequestBytes/2/requestBytes-q.count)
 	type made struct {
 		key    requestKey
 		bucket uint32
@@ -184,9 +184,9 @@ func (q *requests) load(m *Memory, user uint64, from uint32) bool {
 	var all []made
 	q.walk(m, from, requestKey{user: user}, func(k requestKey, bucket uint32, _ []byte) bool {
 		all = append(all, made{k, bucket})
-		return len(all) <= most
+		return len(all) <= limit
 	})
-	if len(all) > most {
+	if len(all) > limit {
 		return false
 	}
 	for _, r := range all {
@@ -201,10 +201,10 @@ func (q *requests) load(m *Memory, user uint64, from uint32) bool {
 }
 
 // lookUp reads the row of a request; if there are several, the latest.
-func (q *requests) lookUp(m *Memory, k requestKey, from uint32) (found *requested) {
+func (q *dedupCache) lookUp(m *Memory, k requestKey, from uint32) (found *requestRecord) {
 	q.walk(m, from, k, func(key requestKey, bucket uint32, val []byte) bool {
 		if key == k {
-			found = readRequested(key, bucket, val)
+			found = decodeRequestRecord(key, bucket, val)
 		}
 		return false
 	})
@@ -214,17 +214,17 @@ func (q *requests) lookUp(m *Memory, k requestKey, from uint32) (found *requeste
 // walk yields the requests of a user by buckets, beginning with oldest. In each bucket it
 // starts at the hash of k and ends when yield returns false. It finds the existing buckets in
 // the store, because a wrong clock may have created some in the future.
-func (q *requests) walk(m *Memory, oldest uint32, k requestKey, yield func(k requestKey, bucket uint32, val []byte) bool) {
-	prefix := rowKey(nil, m.ref, requestedTable.num, nil)
-	end := after(prefix)
+func (q *dedupCache) walk(m *Memory, oldest uint32, k requestKey, yield func(k requestKey, bucket uint32, val []byte) bool) {
+	prefix := rowKey(nil, m.ref, requestTable.num, nil)
+	end := prefixEnd(prefix)
 	for bucket, more := oldest, true; more; {
 		more = false
-		lower := rowKey(nil, m.ref, requestedTable.num, Key(nil).U32(bucket).U64(k.user).U64(k.hash))
+		lower := rowKey(nil, m.ref, requestTable.num, Key(nil).U32(bucket).U64(k.user).U64(k.hash))
 		err := m.view().Scan(lower, end, false, func(key, val []byte) bool {
 			at, rest := Key(key[len(prefix):]).TakeU32()
 			user, rest := rest.TakeU64()
 			hash, _ := rest.TakeU64()
-			if inCuts(m.cuts, key) { // Its deletion is pending.
+			if inRangeDeletes(m.rangeDeletes, key) { // Its deletion is pending.
 				return true
 			}
 			if at == bucket && user == k.user && yield(requestKey{user, hash}, at, val) {
@@ -237,21 +237,21 @@ func (q *requests) walk(m *Memory, oldest uint32, k requestKey, yield func(k req
 			return false
 		})
 		if err != nil {
-			panic(fault{err})
+			panic(storageFault{err})
 		}
 	}
 }
 
-func readRequested(k requestKey, bucket uint32, val []byte) *requested {
+func decodeRequestRecord(k requestKey, bucket uint32, val []byte) *requestRecord {
 	var row pb.Requested
 	if err := row.UnmarshalVT(val); err != nil {
-		panic(fault{fmt.Errorf("decode a stored request: %w", err)})
+		panic(storageFault{fmt.Errorf("decode a stored request: %w", err)})
 	}
-	return &requested{key: k, bucket: bucket, request: row.Request, reply: row.Reply}
+	return &requestRecord{key: k, bucket: bucket, request: row.Request, reply: row.Reply}
 }
 
-// A keeping says how the result of a Step is stored.
-type keeping struct {
+// A storagePlan says how the result of a Step is stored.
+type storagePlan struct {
 	inLog bool      // in its last event
 	moves bool      // this Step finishes a stretch of the log
 	until time.Time // when the first new row expires; zero: there is none
@@ -263,36 +263,36 @@ func bucketEnd(bucket uint32, keep time.Duration) time.Time {
 }
 
 // prepare decides how the result of a successful Step is stored.
-func (q *requests) prepare(m *Memory, r *Registry, c *Call, tx *Tx, asked *requested, reply proto.Message, turn Env) (k keeping) {
-	oldest := bucketOf(turn.Now.Add(-RequestWindow.Of(turn.Policy)))
-	k.moves = m.head.Seq/stretchEvents != tx.head.Seq/stretchEvents
+func (q *dedupCache) prepare(m *Memory, r *Registry, c *Call, tx *Tx, asked *requestRecord, reply proto.Message, env Env) (k storagePlan) {
+	oldest := bucketOf(env.Now.Add(-RequestWindow.Of(env.Policy)))
+	k.moves = m.head.Seq/segmentEvents != tx.head.Seq/segmentEvents
 	if k.moves && !q.replies.loaded {
-		q.replies.load(m, q, m.scratchTx(r, c, turn), max(oldest, q.swept))
+		q.replies.load(m, q, m.scratchTx(r, c, env), max(oldest, q.swept))
 	}
-	k.inLog = asked.key.hash != 0 && q.replies.fit(tx, c, reply, oldest)
+	k.inLog = asked.key.hash != 0 && q.replies.fitsInLog(tx, c, reply, oldest)
 	if asked.key.hash != 0 && !k.inLog {
-		k.until = bucketEnd(asked.bucket, RequestWindow.Of(turn.Policy))
+		k.until = bucketEnd(asked.bucket, RequestWindow.Of(env.Policy))
 	}
 	if k.moves && len(q.replies.last) > 0 {
-		k.until = earlier(k.until, bucketEnd(q.replies.latest(), RequestWindow.Of(turn.Policy)))
+		k.until = earlier(k.until, bucketEnd(q.replies.latest(), RequestWindow.Of(env.Policy)))
 	}
 	for _, r := range tx.saved {
-		k.until = earlier(k.until, bucketEnd(r.bucket, RequestWindow.Of(turn.Policy)))
+		k.until = earlier(k.until, bucketEnd(r.bucket, RequestWindow.Of(env.Policy)))
 	}
 	return k
 }
 
-// remember stores the result of a Step, and adds the necessary writes. It also deletes expired
+// store stores the result of a Step, and adds the necessary writes. It also deletes expired
 // buckets.
-func (q *requests) remember(m *Memory, tx *Tx, writes []Write, k keeping, asked requested, reply proto.Message, turn Env) []Write {
-	oldest := bucketOf(turn.Now.Add(-RequestWindow.Of(turn.Policy)))
+func (q *dedupCache) store(m *Memory, tx *Tx, writes []Write, k storagePlan, asked requestRecord, reply proto.Message, env Env) []Write {
+	oldest := bucketOf(env.Now.Add(-RequestWindow.Of(env.Policy)))
 	if asked.key.hash != 0 && q.swept < oldest {
 		writes = q.sweep(m, writes, oldest)
 	}
 	writes = q.save(m, tx, writes)
 	if k.moves {
-		if l, requests := q.replies.list(m.head.Seq/stretchEvents, oldest); requests != nil {
-			writes = append(writes, q.row(m, requested{key: requestKey{0, l.stretch}, bucket: l.bucket, listed: requests}, nil))
+		if l, requests := q.replies.list(m.head.Seq/segmentEvents, oldest); requests != nil {
+			writes = append(writes, q.row(m, requestRecord{key: requestKey{0, l.segment}, bucket: l.bucket, listed: requests}, nil))
 		}
 	}
 	switch {
@@ -305,8 +305,8 @@ func (q *requests) remember(m *Memory, tx *Tx, writes []Write, k keeping, asked 
 }
 
 // save writes rows for the results in events that a Step has rewritten or deleted.
-func (q *requests) save(m *Memory, tx *Tx, writes []Write) []Write {
-	q.replies.drop(tx.gone)
+func (q *dedupCache) save(m *Memory, tx *Tx, writes []Write) []Write {
+	q.replies.drop(tx.removed)
 	for _, r := range tx.saved {
 		writes = append(writes, q.row(m, r, nil))
 	}
@@ -314,7 +314,7 @@ func (q *requests) save(m *Memory, tx *Tx, writes []Write) []Write {
 }
 
 // row returns the row of a request. reply is nil if r has an encoded one.
-func (q *requests) row(m *Memory, r requested, reply Message) Write {
+func (q *dedupCache) row(m *Memory, r requestRecord, reply Message) Write {
 	// A pb.Requested, encoded here so that r.reply can be a part of it: 3 → 1 allocs.
 	size := len(r.reply)
 	if reply != nil {
@@ -327,7 +327,7 @@ func (q *requests) row(m *Memory, r requested, reply Message) Write {
 	if reply != nil {
 		var err error
 		if val, err = appendMessage(val, reply); err != nil {
-			panic(fault{err})
+			panic(storageFault{err})
 		}
 	}
 	r.reply, r.version = val[len(val)-size:], m.version+1
@@ -336,35 +336,35 @@ func (q *requests) row(m *Memory, r requested, reply Message) Write {
 	}
 	q.swept = min(q.swept, r.bucket) // It is only smaller if the time was set back.
 	q.pending = append(q.pending, r)
-	if q.loaded[r.key.user].whole {
+	if q.loaded[r.key.user].complete {
 		q.add(r.key, r.bucket)
 	}
 	key := Key(make([]byte, 0, 20)).U32(r.bucket).U64(r.key.user).U64(r.key.hash)
-	return Write{Key: rowKey(make([]byte, 0, 36), m.ref, requestedTable.num, key), Val: val}
+	return Write{Key: rowKey(make([]byte, 0, 36), m.ref, requestTable.num, key), Val: val}
 }
 
 // sweep deletes the buckets before oldest as one range, if they have any rows.
-func (q *requests) sweep(m *Memory, writes []Write, oldest uint32) []Write {
+func (q *dedupCache) sweep(m *Memory, writes []Write, oldest uint32) []Write {
 	from := q.swept // Everything before it is deleted, or its deletion is pending.
 	q.swept = oldest
-	found := slices.ContainsFunc(q.pending, func(r requested) bool { return r.bucket >= from && r.bucket < oldest })
+	found := slices.ContainsFunc(q.pending, func(r requestRecord) bool { return r.bucket >= from && r.bucket < oldest })
 	for len(q.seen) > 0 && q.seen[0].bucket < oldest {
-		q.words -= len(q.seen[0].words)
+		q.count -= len(q.seen[0].fingerprints)
 		q.seen = slices.Delete(q.seen, 0, 1)
 	}
 	if q.replies.since(oldest) < len(q.replies.lists) {
 		q.replies.loaded = false
 	}
-	lower := rowKey(nil, m.ref, requestedTable.num, nil)
-	upper := rowKey(nil, m.ref, requestedTable.num, Key(nil).U32(oldest))
+	lower := rowKey(nil, m.ref, requestTable.num, nil)
+	upper := rowKey(nil, m.ref, requestTable.num, Key(nil).U32(oldest))
 	if !found {
-		unswept := rowKey(nil, m.ref, requestedTable.num, Key(nil).U32(from))
+		unswept := rowKey(nil, m.ref, requestTable.num, Key(nil).U32(from))
 		err := m.view().Scan(unswept, upper, false, func(key, _ []byte) bool {
-			found = !inCuts(m.cuts, key)
+			found = !inRangeDeletes(m.rangeDeletes, key)
 			return !found
 		})
 		if err != nil {
-			panic(fault{err})
+			panic(storageFault{err})
 		}
 	}
 	if !found {
@@ -374,7 +374,7 @@ func (q *requests) sweep(m *Memory, writes []Write, oldest uint32) []Write {
 }
 
 // erase deletes the requests of a user.
-func (q *requests) erase(tx *Tx, user uint64) {
+func (q *dedupCache) erase(tx *Tx, user uint64) {
 	var buckets []uint32
 	q.walk(tx.memory, q.swept, requestKey{user: user}, func(_ requestKey, bucket uint32, _ []byte) bool {
 		buckets = append(buckets, bucket)
@@ -387,34 +387,34 @@ func (q *requests) erase(tx *Tx, user uint64) {
 	}
 	slices.Sort(buckets)
 	for _, bucket := range slices.Compact(buckets) {
-		lower := rowKey(nil, tx.ref, requestedTable.num, Key(nil).U32(bucket).U64(user))
-		tx.deleteRange(lower, after(lower))
+		lower := rowKey(nil, tx.ref, requestTable.num, Key(nil).U32(bucket).U64(user))
+		tx.deleteRange(lower, prefixEnd(lower))
 	}
 }
 
-// cut drops the pending requests whose rows are deleted by a cut.
-func (q *requests) cut(m *Memory, c cut) {
-	table := rowKey(nil, m.ref, requestedTable.num, nil)
-	if len(q.pending) == 0 || c.upper != nil && bytes.Compare(c.upper, table) <= 0 || bytes.Compare(c.lower, after(table)) >= 0 {
+// dropRange drops the pending requests whose rows are deleted by a cut.
+func (q *dedupCache) dropRange(m *Memory, c rangeDelete) {
+	table := rowKey(nil, m.ref, requestTable.num, nil)
+	if len(q.pending) == 0 || c.upper != nil && bytes.Compare(c.upper, table) <= 0 || bytes.Compare(c.lower, prefixEnd(table)) >= 0 {
 		return
 	}
-	q.pending = slices.DeleteFunc(q.pending, func(r requested) bool {
+	q.pending = slices.DeleteFunc(q.pending, func(r requestRecord) bool {
 		key := Key(nil).U32(r.bucket).U64(r.key.user).U64(r.key.hash)
-		return inRange(string(rowKey(nil, m.ref, requestedTable.num, key)), c.lower, c.upper)
+		return inRange(string(rowKey(nil, m.ref, requestTable.num, key)), c.lower, c.upper)
 	})
 }
 
 // oldest returns the first bucket with a row, and whether there is one.
-func (q *requests) oldest(m *Memory) (bucket uint32, ok bool) {
+func (q *dedupCache) oldest(m *Memory) (bucket uint32, ok bool) {
 	for _, r := range q.pending {
 		if r.bucket >= q.swept && (!ok || r.bucket < bucket) {
 			bucket, ok = r.bucket, true
 		}
 	}
-	prefix := rowKey(nil, m.ref, requestedTable.num, nil)
-	lower := rowKey(nil, m.ref, requestedTable.num, Key(nil).U32(q.swept))
-	err := m.view().Scan(lower, after(prefix), false, func(key, _ []byte) bool {
-		if inCuts(m.cuts, key) {
+	prefix := rowKey(nil, m.ref, requestTable.num, nil)
+	lower := rowKey(nil, m.ref, requestTable.num, Key(nil).U32(q.swept))
+	err := m.view().Scan(lower, prefixEnd(prefix), false, func(key, _ []byte) bool {
+		if inRangeDeletes(m.rangeDeletes, key) {
 			return true
 		}
 		if at, _ := Key(key[len(prefix):]).TakeU32(); !ok || at < bucket {
@@ -423,13 +423,13 @@ func (q *requests) oldest(m *Memory) (bucket uint32, ok bool) {
 		return false
 	})
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	return bucket, ok
 }
 
-// durable removes pending requests that can now be read from the store.
-func (q *requests) durable(version uint64) {
+// markDurable removes pending requests that can now be read from the store.
+func (q *dedupCache) markDurable(version uint64) {
 	n := 0
 	for n < len(q.pending) && q.pending[n].version <= version {
 		n++
@@ -438,30 +438,30 @@ func (q *requests) durable(version uint64) {
 }
 
 // bytes returns the size of the sets.
-func (q *requests) bytes() int { return requestBytes * (q.words + len(q.loaded)) }
+func (q *dedupCache) bytes() int { return requestBytes * (q.count + len(q.loaded)) }
 
 // trim empties the sets if they are too large.
-func (q *requests) trim() {
+func (q *dedupCache) trim() {
 	if q.bytes() > maxRequestBytes {
-		q.forget()
+		q.dropCache()
 	}
 }
 
-// forget drops what can be read again.
-func (q *requests) forget() {
-	q.replies = replies{}
-	q.seen, q.words = nil, 0
+// dropCache drops what can be read again.
+func (q *dedupCache) dropCache() {
+	q.replies = replyIndex{}
+	q.seen, q.count = nil, 0
 	clear(q.loaded)
 }
 
 // outcome returns the stored result of a retried request.
-func (r *requested) outcome(c *Call, asked *requested) Outcome {
+func (r *requestRecord) outcome(c *Call, asked *requestRecord) Outcome {
 	if r.request != asked.request {
 		return Outcome{Err: Errorf(Conflict, "this request_id was used for another request")}
 	}
 	reply := c.Method.reply.New().Interface()
 	if err := reply.(Message).UnmarshalVT(r.reply); err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	return Outcome{Reply: reply, Repeat: true}
 }

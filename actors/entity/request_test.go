@@ -10,7 +10,7 @@ import (
 )
 
 // request runs a program of a caller's with a request id.
-func (w *world) request(by entity.Caller, id string, acts ...*Act) entity.Outcome {
+func (w *fixture) request(by entity.Caller, id string, acts ...*Act) entity.Outcome {
 	w.Helper()
 	if w.signed {
 		return w.step(w.call(by, &TallyRequest{CounterId: 1, RequestId: id, Acts: acts}))
@@ -20,14 +20,14 @@ func (w *world) request(by entity.Caller, id string, acts ...*Act) entity.Outcom
 
 // bothWays runs a test twice: with requests that get rows, and with ones whose answers the
 // log has.
-func bothWays(t *testing.T, test func(t *testing.T, start func() *world)) {
-	t.Run("rows", func(t *testing.T) { test(t, func() *world { return newWorld(t) }) })
-	t.Run("log", func(t *testing.T) { test(t, func() *world { return newSigned(t) }) })
+func bothWays(t *testing.T, test func(t *testing.T, start func() *fixture)) {
+	t.Run("rows", func(t *testing.T) { test(t, func() *fixture { return newFixture(t) }) })
+	t.Run("log", func(t *testing.T) { test(t, func() *fixture { return newSigned(t) }) })
 }
 
 // newSigned is a world in which ann and bob sign, and requests are answered in numbers.
-func newSigned(t *testing.T) *world {
-	w := newWorld(t)
+func newSigned(t *testing.T) *fixture {
+	w := newFixture(t)
 	for i, who := range []string{"ann", "bob"} {
 		w.must(Allow(&Grant{UserId: who, Number: uint32(i + 1), Readable: []*Span{{From: 1}}}))
 	}
@@ -54,13 +54,13 @@ func wantNew(t *testing.T, what string, out entity.Outcome) {
 }
 
 func TestARetriedRequestGetsItsFirstResult(t *testing.T) {
-	bothWays(t, func(t *testing.T, start func() *world) {
-		for name, between := range map[string]func(*world){
-			"at once":             func(*world) {},
-			"after a reload":      (*world).restart,
-			"after a forget":      func(w *world) { w.memory(one).DropCache() },
-			"after a panic":       func(w *world) { w.do(Panic("a bug")) },
-			"with others between": func(w *world) { w.must(Say("y")) },
+	bothWays(t, func(t *testing.T, start func() *fixture) {
+		for name, between := range map[string]func(*fixture){
+			"at once":             func(*fixture) {},
+			"after a reload":      (*fixture).restart,
+			"after a forget":      func(w *fixture) { w.memory(one).DropCache() },
+			"after a panic":       func(w *fixture) { w.do(Panic("a bug")) },
+			"with others between": func(w *fixture) { w.must(Say("y")) },
 		} {
 			w := start()
 			say := []*Act{Say("x"), Add("a"), To(2, Add("b"))}
@@ -80,7 +80,7 @@ func TestARetriedRequestGetsItsFirstResult(t *testing.T) {
 }
 
 func TestARequestIDIsTheUsersAndHisDevices(t *testing.T) {
-	bothWays(t, func(t *testing.T, start func() *world) {
+	bothWays(t, func(t *testing.T, start func() *fixture) {
 		w := start()
 		laptop := ann
 		laptop.Device = "laptop"
@@ -102,7 +102,7 @@ func TestARequestIDIsTheUsersAndHisDevices(t *testing.T) {
 }
 
 func TestARepeatIsKnownWhileTheFirstIsPending(t *testing.T) {
-	bothWays(t, func(t *testing.T, start func() *world) {
+	bothWays(t, func(t *testing.T, start func() *fixture) {
 		w := start()
 		w.held = true
 		for _, forget := range []bool{false, true} {
@@ -126,7 +126,7 @@ func TestARepeatIsKnownWhileTheFirstIsPending(t *testing.T) {
 
 // What was pending when the memory was read anew is known once it is durable.
 func TestARepeatIsKnownAlthoughTheMemoryWasReadWhileItWasPending(t *testing.T) {
-	bothWays(t, func(t *testing.T, start func() *world) {
+	bothWays(t, func(t *testing.T, start func() *fixture) {
 		w := start()
 		wantNew(t, "before", w.request(ann, "before", Say("x")))
 		w.held = true
@@ -142,7 +142,7 @@ func TestARepeatIsKnownAlthoughTheMemoryWasReadWhileItWasPending(t *testing.T) {
 // An entity may answer requests without having a log: a list of devices has
 // no events.
 func TestARequestIsRememberedWithoutALog(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	wantNew(t, "first", w.request(ann, "r", Add("a")))
 	w.restart()
 	wantRepeat(t, "second", w.request(ann, "r", Add("a")), 1)
@@ -150,23 +150,23 @@ func TestARequestIsRememberedWithoutALog(t *testing.T) {
 
 func TestARequestIsForgottenAfterTheWindow(t *testing.T) {
 	for _, reload := range []bool{false, true} {
-		w := newWorld(t)
-		start := w.turn.Now
+		w := newFixture(t)
+		start := w.env.Now
 		wantNew(t, "first", w.request(ann, "r", Add("a"), Say("x")))
 		for _, after := range []time.Duration{time.Minute, 8 * time.Hour, 24 * time.Hour} {
-			w.turn.Now = start.Add(after)
+			w.env.Now = start.Add(after)
 			if reload {
 				w.restart()
 			}
 			wantRepeat(t, after.String(), w.request(ann, "r", Add("a"), Say("x")), 1, 1)
 		}
-		w.turn.Now = start.Add(24*time.Hour + 8*time.Hour)
+		w.env.Now = start.Add(24*time.Hour + 8*time.Hour)
 		if reload {
 			w.restart()
 		}
 		wantNew(t, "after the window", w.request(ann, "r", Add("a"), Say("x")))
 		wantRepeat(t, "and again", w.request(ann, "r", Add("a"), Say("x")), 2, 2)
-		if n := w.rows(one, requestedTable); n != 1 {
+		if n := w.rows(one, requestTable); n != 1 {
 			t.Errorf("%d rows are left, want the last", n)
 		}
 	}
@@ -174,10 +174,10 @@ func TestARequestIsForgottenAfterTheWindow(t *testing.T) {
 
 // Rule 9: old ids go in ranges, and the store stops growing.
 func TestTheStoreStopsGrowing(t *testing.T) {
-	w := newWorld(t)
-	start, most, ranges := w.turn.Now, 0, 0
+	w := newFixture(t)
+	start, limit, ranges := w.env.Now, 0, 0
 	for hour := range 24 * 7 * 3 {
-		w.turn.Now = start.Add(time.Duration(hour) * time.Hour)
+		w.env.Now = start.Add(time.Duration(hour) * time.Hour)
 		if hour%50 == 0 {
 			w.restart()
 		}
@@ -193,14 +193,14 @@ func TestTheStoreStopsGrowing(t *testing.T) {
 			}
 		}
 		if hour == 48 {
-			most = w.rows(one, requestedTable)
+			limit = w.rows(one, requestTable)
 		}
-		if n := w.rows(one, requestedTable); hour > 48 && n > most+16 {
-			t.Fatalf("after %d hours there are %d rows, after 48 there were %d", hour, n, most)
+		if n := w.rows(one, requestTable); hour > 48 && n > limit+16 {
+			t.Fatalf("after %d hours there are %d rows, after 48 there were %d", hour, n, limit)
 		}
 	}
-	if _, _, _, known := w.memory(one).Held(); known > most+16 {
-		t.Errorf("memory knows %d requests, want at most %d", known, most+16)
+	if _, _, _, known := w.memory(one).Held(); known > limit+16 {
+		t.Errorf("memory knows %d requests, want at most %d", known, limit+16)
 	}
 	// One range for each bucket that has ended, and none without rows in it.
 	if ranges < 50 || ranges > 24*7*3/8 {
@@ -209,7 +209,7 @@ func TestTheStoreStopsGrowing(t *testing.T) {
 }
 
 func TestAnEntityThatNobodyRepeatsWritesNoRange(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for name, between := range map[string]func(){"new": func() {}, "live": func() {}, "reloaded": w.restart} {
 		between()
 		for _, row := range w.request(ann, name, Say("x")).Writes {
@@ -225,11 +225,11 @@ func TestAnEntityThatNobodyRepeatsWritesNoRange(t *testing.T) {
 // a second message.
 func TestRequestsOfAClockThatWasAhead(t *testing.T) {
 	for _, reload := range []bool{true, false} {
-		w := newWorld(t)
-		right := w.turn.Now
-		w.turn.Now = right.AddDate(5, 0, 0)
+		w := newFixture(t)
+		right := w.env.Now
+		w.env.Now = right.AddDate(5, 0, 0)
 		wantNew(t, "ahead", w.request(ann, "ahead", Add("a"), Say("x")))
-		w.turn.Now = right
+		w.env.Now = right
 		if reload {
 			w.restart()
 		}
@@ -241,18 +241,18 @@ func TestRequestsOfAClockThatWasAhead(t *testing.T) {
 		}
 		wantRepeat(t, "right, reloaded", w.request(ann, "right", Add("a")), 2)
 		w.sweepFor(10 * 24 * time.Hour)
-		if got := w.rows(one, requestedTable); got != 1 {
+		if got := w.rows(one, requestTable); got != 1 {
 			t.Errorf("%d requests are known ten days later, want the one that is ahead", got)
 		}
 	}
 }
 
 func TestAPendingRequestIsForgottenAfterTheWindowToo(t *testing.T) {
-	bothWays(t, func(t *testing.T, start func() *world) {
+	bothWays(t, func(t *testing.T, start func() *fixture) {
 		w := start()
 		w.held = true
 		wantNew(t, "first", w.request(ann, "r", Add("a")))
-		w.turn.Now = w.turn.Now.AddDate(0, 0, 3)
+		w.env.Now = w.env.Now.AddDate(0, 0, 3)
 		wantNew(t, "after the window", w.request(ann, "r", Add("a")))
 		wantRepeat(t, "again", w.request(ann, "r", Add("a")), 2)
 		w.settle()
@@ -263,12 +263,12 @@ func TestAPendingRequestIsForgottenAfterTheWindowToo(t *testing.T) {
 // Who sends very much in a window is looked up instead of loaded: memory and
 // the first Step after a reload stay bounded.
 func TestWhoSendsVeryMuchIsStillKnown(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	n := entity.MaxLoaded + 500
 	for i := range n {
 		w.request(ann, fmt.Sprint(i), Add("a"))
 		if i%(n/3) == 0 {
-			w.turn.Now = w.turn.Now.Add(8 * time.Hour)
+			w.env.Now = w.env.Now.Add(8 * time.Hour)
 		}
 	}
 	wantNew(t, "bob", w.request(bob, "1", Say("x")))
@@ -291,18 +291,18 @@ func TestWhoSendsVeryMuchIsStillKnown(t *testing.T) {
 }
 
 func TestTheMemoryOfRequestsIsBounded(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	wantNew(t, "first", w.request(ann, "first", Add("a")))
-	most, m := 0, w.memory(one)
+	limit, m := 0, w.memory(one)
 	for i := range 2 * entity.MaxRequestBytes / entity.RequestBytes {
 		// They reach no store, which would take most of the time.
 		c := w.call(ann, &DoRequest{CounterId: 1, RequestId: fmt.Sprint(i), Acts: []*Act{Now()}})
-		m.MarkDurable(m.Step(w.reg, c, w.turn).Version)
+		m.MarkDurable(m.Step(w.reg, c, w.env).Version)
 		_, bytes := m.RowBytes()
-		most = max(most, bytes)
+		limit = max(limit, bytes)
 	}
-	if most > entity.MaxRequestBytes+2048 {
-		t.Errorf("it held %d bytes, the bound is %d", most, entity.MaxRequestBytes)
+	if limit > entity.MaxRequestBytes+2048 {
+		t.Errorf("it held %d bytes, the bound is %d", limit, entity.MaxRequestBytes)
 	}
 	wantRepeat(t, "the first", w.request(ann, "first", Add("a")), 1)
 }

@@ -35,15 +35,15 @@ type PresenceChange struct {
 
 // InRoom reports whether the user of this entity is in a room now. It is for queries.
 func (v *View) InRoom(room Ref) bool {
-	return v.inquiry != nil && v.inquiry.Rooms != nil && v.inquiry.Rooms.InRoom(room, v.ref.ID)
+	return v.query != nil && v.query.Rooms != nil && v.query.Rooms.InRoom(room, v.ref.ID)
 }
 
 // Occupants returns a page of those who are in this room now, and the number of all. It is for queries.
 func (v *View) Occupants(after uint64, limit int) (page []Occupant, count int) {
-	if v.inquiry == nil || v.inquiry.Rooms == nil {
+	if v.query == nil || v.query.Rooms == nil {
 		return nil, 0
 	}
-	return v.inquiry.Rooms.Occupants(v.ref, after, limit)
+	return v.query.Rooms.Occupants(v.ref, after, limit)
 }
 
 // A Quota limits how often an entity sends signals. Each use adds Every to a debt, which the passing of time pays off.

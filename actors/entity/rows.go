@@ -29,12 +29,12 @@ type Write struct {
 
 // SetRevision sets the stamp to the number of the commit, if the row has one. It must be called in
 // the order of the commits, and within a commit in the order of the Steps.
-func (w *Write) SetRevision(stamp uint64) {
+func (w *Write) SetRevision(revision uint64) {
 	if !w.HasRevision {
 		return
 	}
-	if w.First != nil && getStamp(w.First) != 0 {
-		stamp = getStamp(w.First)
+	if w.First != nil && getRevision(w.First) != 0 {
+		revision = getRevision(w.First)
 	}
-	PutRevision(w.Val, stamp)
+	PutRevision(w.Val, revision)
 }

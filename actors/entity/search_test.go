@@ -15,10 +15,10 @@ func TestSearchFindsWhatABinarySearchFinds(t *testing.T) {
 				packed[i] = pack(rng.Uint32N(words), uint64(i))
 			}
 			slices.Sort(packed)
-			for _, word := range []uint32{0, rng.Uint32N(words), rng.Uint32N(words), words, 1<<32 - 1} {
-				want, _ := slices.BinarySearch(packed, pack(word, 0))
-				if got := search(packed, word); got != want {
-					t.Fatalf("%d of %d words: search(%d) = %d, want %d", n, words, word, got, want)
+			for _, fingerprint := range []uint32{0, rng.Uint32N(words), rng.Uint32N(words), words, 1<<32 - 1} {
+				want, _ := slices.BinarySearch(packed, pack(fingerprint, 0))
+				if got := interpolationSearch(packed, fingerprint); got != want {
+					t.Fatalf("%d of %d words: search(%d) = %d, want %d", n, words, fingerprint, got, want)
 				}
 			}
 		}
@@ -36,7 +36,7 @@ func BenchmarkSearch(b *testing.B) {
 		}
 		slices.Sort(all[i])
 	}
-	run := func(name string, search func(packed []uint64, word uint32) int) {
+	run := func(name string, search func(packed []uint64, fingerprint uint32) int) {
 		b.Run(name, func(b *testing.B) {
 			sum := 0
 			for b.Loop() {
@@ -44,9 +44,9 @@ func BenchmarkSearch(b *testing.B) {
 			}
 		})
 	}
-	run("binary", func(packed []uint64, word uint32) int {
-		i, _ := slices.BinarySearch(packed, pack(word, 0))
+	run("binary", func(packed []uint64, fingerprint uint32) int {
+		i, _ := slices.BinarySearch(packed, pack(fingerprint, 0))
 		return i
 	})
-	run("near", search)
+	run("near", interpolationSearch)
 }

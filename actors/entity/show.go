@@ -23,36 +23,36 @@ type DumpedRow struct {
 // shows all tables. Rows are in the order of their keys; if place is not nil, they begin
 // after it. They contain what people wrote, so only the operator may see them.
 func (r *Registry) Dump(rows Reader, ref Ref, table string, place []byte, yield func(DumpedRow) bool) error {
-	s := show{walk: walk{reg: r, rows: rows}}
+	s := dumper{verifier: verifier{reg: r, rows: rows}}
 	pol, _ := policy.Profile("dev") // Its limits do not matter here.
 	s.policy = &pol
-	s.view = s.walk.view(ref)
+	s.view = s.verifier.view(ref)
 	start := refKey(nil, ref)
-	lower, upper := start, after(start)
+	lower, upper := start, prefixEnd(start)
 	if table != "" {
 		number, err := s.number(table)
 		if err != nil {
 			return err
 		}
 		lower = tableKey(start, number)
-		upper = after(lower)
+		upper = prefixEnd(lower)
 	}
 	if place != nil {
 		lower = append(append(refKey(nil, ref), place...), 0)
 	}
 	return rows.Scan(lower, upper, false, func(key, val []byte) bool {
-		return yield(s.row(key[entityBytes:], val))
+		return yield(s.row(key[entityPrefixBytes:], val))
 	})
 }
 
-// A show is the state of one Show.
-type show struct {
-	walk
+// A dumper is the state of one Show.
+type dumper struct {
+	verifier
 	view *View
 }
 
 // number returns the number of a table by its name, ignoring case.
-func (s *show) number(name string) (uint32, error) {
+func (s *dumper) number(name string) (uint32, error) {
 	for number, t := range s.reg.tables {
 		if strings.EqualFold(string(t.Descriptor().Name()), name) {
 			return number, nil
@@ -62,7 +62,7 @@ func (s *show) number(name string) (uint32, error) {
 }
 
 // row decodes a row. Its key comes without the address of the entity.
-func (s *show) row(place Key, val []byte) DumpedRow {
+func (s *dumper) row(place Key, val []byte) DumpedRow {
 	shown := DumpedRow{Place: slices.Clone(place)}
 	number, key, _ := splitTable(place, 0)
 	t, known := s.reg.tables[number]
@@ -89,11 +89,11 @@ func (s *show) row(place Key, val []byte) DumpedRow {
 }
 
 // event returns an event of the log.
-func (s *show) event(seq uint64) (row proto.Message, err error) {
+func (s *dumper) event(seq uint64) (row proto.Message, err error) {
 	defer func() {
 		switch p := recover().(type) {
 		case nil:
-		case fault:
+		case storageFault:
 			err = p.error
 		default:
 			panic(p)

@@ -47,9 +47,9 @@ func (r *Registry) LogState(rows Reader, ref Ref, pol *policy.Policy, incarnatio
 		}
 	}()
 	v := r.query(rows, ref, Caller{Tenant: ref.Tenant}, pol)
-	v.readLast().near = readStretch(rows, v.key(origins.num, nil), ofStanding)
+	v.readLast().prefetch = prefetchRange(rows, v.key(origins.num, nil), logStatePrefetch)
 	origin, _ := origins.Get(v)
-	return LogState{Seq: v.Head().Seq, Revision: v.lastStamp(), Epoch: v.epochOf(incarnation, origin.GetStamp()), PushToMembers: v.named()}, nil
+	return LogState{Seq: v.Head().Seq, Revision: v.lastRevision(), Epoch: v.epochOf(incarnation, origin.GetStamp()), PushToMembers: v.pushToMembers()}, nil
 }
 
 // Position returns the position of a viewer who receives the events and has missed none.
@@ -57,15 +57,15 @@ func (s LogState) Position(f Subscription) Position {
 	return Position{Ref: f.Ref, Head: s.Seq, Floor: s.Seq + 1, Epoch: s.Epoch, Revision: s.Revision, PushToMembers: s.PushToMembers, JoinSeq: f.JoinSeq}
 }
 
-// lastStamp returns the stamp of the last event of the log, or 0. It is for queries.
-func (v *View) lastStamp() uint64 {
+// lastRevision returns the stamp of the last event of the log, or 0. It is for queries.
+func (v *View) lastRevision() uint64 {
 	if last := v.readLast(); last.head.Seq != 0 {
-		return last.last.stamp()
+		return last.last.revision()
 	}
 	return 0
 }
 
-func (v *View) named() bool {
+func (v *View) pushToMembers() bool {
 	named := v.reg.kinds[v.ref.Kind].PushToMembers
 	return named == nil || named(v)
 }

@@ -78,27 +78,27 @@ type Outcome struct {
 
 // Step runs a command on an entity. The same rows and the same call give the same outcome. If
 // it is refused, nothing changes.
-func (m *Memory) Step(r *Registry, c *Call, turn Env) Outcome {
+func (m *Memory) Step(r *Registry, c *Call, env Env) Outcome {
 	var began *Tx
-	out := m.guard(func() Outcome { return m.step(r, c, turn, func(tx *Tx) { began = tx }) })
+	out := m.recoverStep(func() Outcome { return m.step(r, c, env, func(tx *Tx) { began = tx }) })
 	if out.Asks != nil && began != nil {
 		out.Quotas = began.quotas
 	}
 	return out
 }
 
-// guard turns the panics of a Step into outcomes, so that other entities are not affected.
-func (m *Memory) guard(step func() Outcome) (out Outcome) {
+// recoverStep turns the panics of a Step into outcomes, so that other entities are not affected.
+func (m *Memory) recoverStep(step func() Outcome) (out Outcome) {
 	defer func() {
 		m.closeView()
 		switch p := recover().(type) {
 		case nil:
-		case fault:
+		case storageFault:
 			out = Outcome{Err: Public(p.error), Fault: p.error}
 			m.DropCache()
-		case asking:
+		case askAbort:
 			out = Outcome{Asks: p}
-		case tooMuch:
+		case limitExceeded:
 			out = Outcome{Err: Errorf(TooLarge, "this request would do too much"), ExceededLimit: p.what}
 		default:
 			out = Outcome{Err: Public(fmt.Errorf("%v", p)), Panic: fmt.Sprintf("%v\n%s", p, debug.Stack())}
@@ -108,20 +108,20 @@ func (m *Memory) guard(step func() Outcome) (out Outcome) {
 	}()
 	m.trim()
 	if err := m.load(); err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	return step()
 }
 
 // step returns the stored result of a retried request, or else runs the hooks and the
 // handler. first, if not nil, writes before them in the same transaction.
-func (m *Memory) step(r *Registry, c *Call, turn Env, first func(*Tx)) Outcome {
-	req, known := m.requests.find(m, r, c, turn)
+func (m *Memory) step(r *Registry, c *Call, env Env, first func(*Tx)) Outcome {
+	req, known := m.requests.find(m, r, c, env)
 	if known != nil {
 		return known.outcome(c, &req)
 	}
-	tx := m.begin(r, c, turn)
-	tx.notePast()
+	tx := m.begin(r, c, env)
+	tx.recordClockCorrection()
 	if first != nil {
 		first(tx)
 	}
@@ -129,24 +129,24 @@ func (m *Memory) step(r *Registry, c *Call, turn Env, first func(*Tx)) Outcome {
 	if err != nil {
 		return Outcome{Err: err}
 	}
-	if turn.Backlogged && len(tx.tells) > 0 {
+	if env.Backlogged && len(tx.tells) > 0 {
 		return Outcome{Err: Errorf(Overloaded, "your earlier requests are still being carried out; try again with the same request_id")}
 	}
 	if tx.dropped > 0 && tx.dropped == tx.head.Seq {
 		panic("entity: a command dropped the last event of its log")
 	}
-	if len(tx.quotas) > 0 && len(tx.order)+len(tx.cuts)+len(tx.logged)+len(tx.tells) > 0 {
+	if len(tx.quotas) > 0 && len(tx.order)+len(tx.rangeDeletes)+len(tx.logged)+len(tx.tells) > 0 {
 		panic("entity: a command that spends a quota has written, which a refusal could not take back")
 	}
 	if tx.emptied {
-		return m.emptied(tx, reply)
+		return m.emptiedOutcome(tx, reply)
 	}
-	keeping := m.requests.prepare(m, r, c, tx, &req, reply, turn)
+	keeping := m.requests.prepare(m, r, c, tx, &req, reply, env)
 	m.scheduleSweep(tx, keeping.until)
 	extra := appendOutbox(m.extra[:0], tx.tells)
-	extra = m.requests.remember(m, tx, extra, keeping, req, reply, turn)
-	out := Outcome{Reply: reply, Events: tx.events, Signals: tx.signals, Quotas: tx.quotas, Tells: tx.tells, NextTimer: tx.wake}
-	out.Writes = m.keep(tx, extra)
+	extra = m.requests.store(m, tx, extra, keeping, req, reply, env)
+	out := Outcome{Reply: reply, Events: tx.events, Signals: tx.signals, Quotas: tx.quotas, Tells: tx.tells, NextTimer: tx.nextTimer}
+	out.Writes = m.applyWrites(tx, extra)
 	if clear(extra); cap(extra) <= maxExtra {
 		m.extra = extra
 	}
@@ -154,11 +154,11 @@ func (m *Memory) step(r *Registry, c *Call, turn Env, first func(*Tx)) Outcome {
 	return out
 }
 
-// emptied returns the outcome of a Step that has deleted all rows of its entity. No result of a
+// emptiedOutcome returns the outcome of a Step that has deleted all rows of its entity. No result of a
 // request is stored there any more.
-func (m *Memory) emptied(tx *Tx, reply proto.Message) Outcome {
-	m.requests.replies, m.sweepAt = replies{}, 0
-	return Outcome{Reply: reply, Tells: tx.tells, NextTimer: tx.wake, Writes: m.keep(tx, appendOutbox(nil, tx.tells))}
+func (m *Memory) emptiedOutcome(tx *Tx, reply proto.Message) Outcome {
+	m.requests.replies, m.sweepAt = replyIndex{}, 0
+	return Outcome{Reply: reply, Tells: tx.tells, NextTimer: tx.nextTimer, Writes: m.applyWrites(tx, appendOutbox(nil, tx.tells))}
 }
 
 // run returns the reply of the handler, or the error of the handler or a hook. Public is
@@ -185,10 +185,10 @@ func (r *Registry) run(tx *Tx, c *Call) (proto.Message, *Error) {
 }
 
 // Query runs a query on the durable view.
-func (r *Registry) Query(rows Reader, c *Call, turn Env) (out Outcome) {
-	defer contain(&out)
-	v := r.query(rows, c.To, c.Caller, turn.Policy)
-	v.now, v.inquiry.Env = turn.Now, turn
+func (r *Registry) Query(rows Reader, c *Call, env Env) (out Outcome) {
+	defer recoverQuery(&out)
+	v := r.query(rows, c.To, c.Caller, env.Policy)
+	v.now, v.query.Env = env.Now, env
 	reply, err := c.Method.query(v, c.Req)
 	if err := Public(err); err != nil {
 		return Outcome{Err: err}
@@ -196,15 +196,15 @@ func (r *Registry) Query(rows Reader, c *Call, turn Env) (out Outcome) {
 	return Outcome{Reply: reply}
 }
 
-// contain turns the panic of a query into its outcome. The query must defer it.
-func contain(out *Outcome) {
+// recoverQuery turns the panic of a query into its outcome. The query must defer it.
+func recoverQuery(out *Outcome) {
 	switch p := recover().(type) {
 	case nil:
-	case fault:
+	case storageFault:
 		*out = Outcome{Err: Public(p.error), Fault: p.error}
-	case stopped:
+	case queryAbort:
 		*out = Outcome{Err: p.Error}
-	case tooMuch:
+	case limitExceeded:
 		*out = Outcome{Err: Errorf(TooLarge, "this request would read too much"), ExceededLimit: p.what}
 	default:
 		*out = Outcome{Err: Public(fmt.Errorf("%v", p)), Panic: fmt.Sprintf("%v\n%s", p, debug.Stack())}
@@ -213,7 +213,7 @@ func contain(out *Outcome) {
 
 // query returns a View of an entity in the durable view, for one query.
 func (r *Registry) query(reader Reader, ref Ref, caller Caller, pol *policy.Policy) *View {
-	return &View{ref: ref, caller: caller, policy: pol, reg: r, rows: &durable{Reader: reader}, budget: StepReads.Of(pol), inquiry: &inquiry{asks: QueryAsks.Of(pol)}}
+	return &View{ref: ref, caller: caller, policy: pol, reg: r, rows: &queryCache{Reader: reader}, budget: StepReads.Of(pol), query: &queryState{asks: QueryAsks.Of(pol)}}
 }
 
 func protoValue(m proto.Message) protoreflect.Value {

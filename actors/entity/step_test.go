@@ -30,7 +30,7 @@ func anything(r *rand.Rand, head uint64) *Act {
 	case 6:
 		return Note(1)
 	case 7:
-		return Pulse(key)
+		return Signal(key)
 	case 8:
 		return To(2+r.Uint64N(3), Add(key))
 	case 9:
@@ -54,7 +54,7 @@ func anything(r *rand.Rand, head uint64) *Act {
 func TestTheSameRowsAndCallGiveTheSameOutcome(t *testing.T) {
 	for seed := range uint64(30) {
 		r := rand.New(rand.NewPCG(seed, 1))
-		warm, cold := newWorld(t), newWorld(t)
+		warm, cold := newFixture(t), newFixture(t)
 		warm.must(Say("first"), Allow(&Grant{UserId: "ann", Number: 7, Readable: []*Span{{From: 1}}}))
 		cold.must(Say("first"), Allow(&Grant{UserId: "ann", Number: 7, Readable: []*Span{{From: 1}}}))
 		for step := range 40 {
@@ -66,8 +66,8 @@ func TestTheSameRowsAndCallGiveTheSameOutcome(t *testing.T) {
 			if r.IntN(3) == 0 {
 				req.RequestId = fmt.Sprint(r.IntN(10))
 			}
-			now := warm.turn.Now.Add(time.Duration(r.IntN(3)-1) * time.Hour)
-			warm.turn.Now, cold.turn.Now = now, now
+			now := warm.env.Now.Add(time.Duration(r.IntN(3)-1) * time.Hour)
+			warm.env.Now, cold.env.Now = now, now
 			warm.held = r.IntN(2) == 0
 			if !warm.held {
 				warm.settle()
@@ -87,7 +87,7 @@ func TestTheSameRowsAndCallGiveTheSameOutcome(t *testing.T) {
 
 // rowsOf is the store without the log, whose stamps depend on when it was
 // committed.
-func rowsOf(w *world) string {
+func rowsOf(w *fixture) string {
 	var kept []string
 	lower, _ := entity.Range(one, logTable)
 	for line := range strings.Lines(w.dump()) {
@@ -99,9 +99,9 @@ func rowsOf(w *world) string {
 }
 
 func TestARefusedStepLeavesNoTrace(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("first"), Set("a", 1), Set("b", 2))
-	all := []*Act{Set("a", 9), Drop("b"), Add("c"), Say("no"), Note(1), Revise(1, "no"), Pulse("no"), To(2, Add("x"))}
+	all := []*Act{Set("a", 9), Drop("b"), Add("c"), Say("no"), Note(1), Revise(1, "no"), Signal("no"), To(2, Add("x"))}
 	before := w.dump()
 	for name, last := range map[string]*Act{
 		"a refusal": Refuse(uint32(entity.Denied)), "a panic": Panic("a bug"), "too many writes": Write(uint32(entity.StepWrites.Of(&w.policy))),
@@ -123,7 +123,7 @@ func TestARefusedStepLeavesNoTrace(t *testing.T) {
 }
 
 func TestARefusedRequestIsNotRemembered(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("first"))
 	out := w.step(w.call(ann, &DoRequest{CounterId: 1, RequestId: "r", Acts: []*Act{Refuse(uint32(entity.Exhausted))}}))
 	wantCode(t, out.Err, entity.Exhausted)
@@ -147,7 +147,7 @@ func TestBeforeHooksRunInOrderAndMayRefuse(t *testing.T) {
 			return nil
 		}))
 	}
-	w := newWorld(t, before("1"), before("2"), before("3"))
+	w := newFixture(t, before("1"), before("2"), before("3"))
 	w.must(Say("x"))
 	if got := strings.Join(order, ""); got != "123" {
 		t.Errorf("order = %s, want 123", got)
@@ -175,7 +175,7 @@ func TestAnAfterHookRunsInTheTransactionAndRefusesTheWholeOfIt(t *testing.T) {
 		}
 		return nil
 	}))
-	w := newWorld(t, count, refuse)
+	w := newFixture(t, count, refuse)
 	w.must(Say("echo"))
 	wantNumbers(t, "what the hook saw", seen, 1, 2)
 	if got := w.event(2); text(got) != "echoed" {
@@ -191,14 +191,14 @@ func TestAnAfterHookRunsInTheTransactionAndRefusesTheWholeOfIt(t *testing.T) {
 // A function that returns *Error makes an error that is not nil of its nil.
 func TestANilErrorOfOurTypeIsNoRefusal(t *testing.T) {
 	var none *entity.Error
-	w := newWorld(t,
+	w := newFixture(t,
 		hook(entity.Before(func(*entity.Tx, *DoRequest) error { return none })),
 		hook(entity.After(func(*entity.Tx, *Said) error { return none })))
 	wantNumbers(t, "seq", w.must(Say("x")), 1)
 }
 
 func TestSeqsAreDenseFromOneAndGoOnAfterAReload(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	wantNumbers(t, "seqs", w.must(Say("a"), Note(1), Say("b")), 1, 2, 3)
 	w.do(Say("lost"), Refuse(uint32(entity.Denied)))
 	wantNumbers(t, "seqs after a refusal", w.must(Say("c")), 4)
@@ -216,7 +216,7 @@ func TestSeqsAreDenseFromOneAndGoOnAfterAReload(t *testing.T) {
 }
 
 func TestOrdinalsCountMessagesAndPrevFindsTheLastOne(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Note(0), Say("a"), Note(2))
 	w.restart()
 	w.must(Note(2), Say("b"))
@@ -230,10 +230,10 @@ func TestOrdinalsCountMessagesAndPrevFindsTheLastOne(t *testing.T) {
 }
 
 func TestASignalIsNeverStored(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Allow(&Grant{UserId: "bob", Number: 2}))
 	before := w.dump()
-	out := w.do(Pulse("hello"))
+	out := w.do(Signal("hello"))
 	if len(out.Signals) != 1 || out.Signals[0].Seq != 0 || len(out.Writes) > 0 || w.dump() != before {
 		t.Fatalf("a signal: %s", spell(out))
 	}
@@ -242,16 +242,16 @@ func TestASignalIsNeverStored(t *testing.T) {
 
 // Time is what the node says, whatever a clock that was ahead has stamped before.
 func TestALogDoesNotBindTheTime(t *testing.T) {
-	w := newWorld(t)
-	right := w.turn.Now
-	w.turn.Now = right.AddDate(5, 0, 0)
+	w := newFixture(t)
+	right := w.env.Now
+	w.env.Now = right.AddDate(5, 0, 0)
 	w.must(Say("a"))
-	w.turn.Now = right
+	w.env.Now = right
 	wantNumbers(t, "now", w.must(Now(), Say("b")), uint64(right.UnixMilli()), 2)
 	if at := w.event(2).At; at != right.UnixMilli() {
 		t.Errorf("event 2 is of %d, want %d", at, right.UnixMilli())
 	}
-	w.commit(entity.RevisionRow(w.stamp, entity.CommitMeta{At: right}), entity.TenantRow("acme", 1, 0))
+	w.commit(entity.RevisionRow(w.revision, entity.CommitMeta{At: right}), entity.TenantRow("acme", 1, 0))
 	if problems, _ := w.verify(); problems != "" {
 		t.Errorf("it is taken for damage: %s", problems)
 	}
@@ -259,7 +259,7 @@ func TestALogDoesNotBindTheTime(t *testing.T) {
 
 // Rule 12: one entity's bug stays there, and drops what its memory had decoded.
 func TestAPanicRefusesTheCallAndDropsTheCache(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Set("a", 5), Say("x"))
 	w.held = true
 	w.must(Set("b", 6), Say("y"))
@@ -272,7 +272,7 @@ func TestAPanicRefusesTheCallAndDropsTheCache(t *testing.T) {
 }
 
 func TestAStepIsBounded(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	entity.StepReads.Set(&w.policy, 50)
 	entity.StepWrites.Set(&w.policy, 40)
 	entity.StepTells.Set(&w.policy, 3)
@@ -298,7 +298,7 @@ func TestAStepIsBounded(t *testing.T) {
 			t.Errorf("%s: bound %q, or a trace", name, out.ExceededLimit)
 		}
 	}
-	out := w.reg.Query(w.store.Rows(), w.call(ann, &LookRequest{CounterId: 1, Acts: []*Act{Read(51)}}), w.turn)
+	out := w.reg.Query(w.store.Rows(), w.call(ann, &LookRequest{CounterId: 1, Acts: []*Act{Read(51)}}), w.env)
 	wantCode(t, out.Err, entity.TooLarge)
 	if out.ExceededLimit == "" {
 		t.Error("the bound of a query is not said")
@@ -322,7 +322,7 @@ func TestEditGivesACopyOfAFrozenRow(t *testing.T) {
 		frozen, _ = table.Get(tx, key)
 		return nil
 	}))
-	w := newWorld(t, peek)
+	w := newFixture(t, peek)
 	w.must(Set("a", 1))
 	wantNumbers(t, "a", w.must(Get("a")), 1)
 	if frozen == edited || frozen.N != 1 {
@@ -331,7 +331,7 @@ func TestEditGivesACopyOfAFrozenRow(t *testing.T) {
 }
 
 func TestAQueryRunsOnTheDurableViewAndIsGuarded(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Set("a", 1), Say("x"))
 	w.held = true
 	w.must(Set("a", 2), Say("y"))
@@ -341,18 +341,18 @@ func TestAQueryRunsOnTheDurableViewAndIsGuarded(t *testing.T) {
 	if got.Head != 1 || got.Texts[0] != "a=1" {
 		t.Errorf("head %d, scan %q", got.Head, got.Texts)
 	}
-	out := w.reg.Query(w.store.Rows(), w.call(ann, &LookRequest{CounterId: 1, Acts: []*Act{Panic("a bug")}}), w.turn)
+	out := w.reg.Query(w.store.Rows(), w.call(ann, &LookRequest{CounterId: 1, Acts: []*Act{Panic("a bug")}}), w.env)
 	wantCode(t, out.Err, entity.Internal)
 	if !strings.Contains(out.Panic, "a bug") {
 		t.Errorf("panic = %q", out.Panic)
 	}
-	out = w.reg.Query(w.store.Rows(), w.call(ann, &LookRequest{CounterId: 1, Acts: []*Act{Refuse(uint32(entity.Denied))}}), w.turn)
+	out = w.reg.Query(w.store.Rows(), w.call(ann, &LookRequest{CounterId: 1, Acts: []*Act{Refuse(uint32(entity.Denied))}}), w.env)
 	wantCode(t, out.Err, entity.Denied)
 }
 
 func TestAKindOfEventIsEmittedOrSignalled(t *testing.T) {
 	var body entity.Message
-	w := newWorld(t, hook(entity.Before(func(tx *entity.Tx, r *DoRequest) error {
+	w := newFixture(t, hook(entity.Before(func(tx *entity.Tx, r *DoRequest) error {
 		if r.RequestId == "emit" {
 			tx.Emit(body)
 		}

@@ -5,55 +5,55 @@ import (
 	"sync"
 )
 
-// A stretch has all rows of an entity in [from, to). Finding a row takes about as long as reading
+// A rowRange has all rows of an entity in [from, to). Finding a row takes about as long as reading
 // the ten that follow it, and a conversation of two people has hardly more rows except its log. So
 // a query reads them together, and so does the Step that loads an entity.
-type stretch struct {
+type rowRange struct {
 	from, to []byte // to nil: nothing has been read
-	rows     []nearRow
+	rows     []prefetchedRow
 }
 
-type nearRow struct {
+type prefetchedRow struct {
 	key  []byte
 	slot slot
 }
 
-// An extent bounds a stretch.
-type extent struct {
-	rows  int
-	alike int // rows of one table; where there are more, such as the members of a group, usually only one is needed
-	bytes int // of all keys and values
+// An prefetchLimit bounds a stretch.
+type prefetchLimit struct {
+	rows     int
+	perTable int // rows of one table; where there are more, such as the members of a group, usually only one is needed
+	bytes    int // of all keys and values
 }
 
 var (
-	// ofQuery is enough for the rows of two members, which have 600 bytes, and a few others.
-	ofQuery = extent{rows: 12, alike: 2, bytes: 1 << 10}
-	// ofStanding reaches from the origin of a log to the first row of its features.
-	ofStanding = extent{rows: 4, alike: 2, bytes: 1 << 10}
-	// ofLoading also has room for the kernel's rows: timers and the requests of a day.
-	ofLoading = extent{rows: 32, alike: 8, bytes: 4 << 10}
+	// queryPrefetch is enough for the rows of two members, which have 600 bytes, and a few others.
+	queryPrefetch = prefetchLimit{rows: 12, perTable: 2, bytes: 1 << 10}
+	// logStatePrefetch reaches from the origin of a log to the first row of its features.
+	logStatePrefetch = prefetchLimit{rows: 4, perTable: 2, bytes: 1 << 10}
+	// loadPrefetch also has room for the kernel's rows: timers and the requests of a day.
+	loadPrefetch = prefetchLimit{rows: 32, perTable: 8, bytes: 4 << 10}
 )
 
-// A gathering has the rows of a stretch while it is read. Most stretches are much smaller than their limits, and get only the memory that they need.
-type gathering struct {
+// A prefetchBuffer has the rows of a stretch while it is read. Most stretches are much smaller than their limits, and get only the memory that they need.
+type prefetchBuffer struct {
 	room  []byte   // keys and values
 	sizes [][2]int // of each key and its value
 }
 
-var gatherings = sync.Pool{New: func() any { return new(gathering) }}
+var prefetchBuffers = sync.Pool{New: func() any { return new(prefetchBuffer) }}
 
-// readStretch reads a stretch from a key on.
-func readStretch(r Reader, from []byte, most extent) stretch {
-	g := gatherings.Get().(*gathering)
-	defer gatherings.Put(g)
+// prefetchRange reads a stretch from a key on.
+func prefetchRange(r Reader, from []byte, limit prefetchLimit) rowRange {
+	g := prefetchBuffers.Get().(*prefetchBuffer)
+	defer prefetchBuffers.Put(g)
 	g.room, g.sizes = g.room[:0], g.sizes[:0]
-	s := stretch{from: bytes.Clone(from), to: after(from[:refBytes])}
+	s := rowRange{from: bytes.Clone(from), to: prefixEnd(from[:refBytes])}
 	alike, table := 0, byte(0)
 	err := r.Scan(s.from, s.to, false, func(key, val []byte) bool {
 		if key[refBytes] != table {
 			alike, table = 0, key[refBytes]
 		}
-		if alike++; alike > most.alike || len(g.sizes) == most.rows || len(g.room)+len(key)+len(val) > most.bytes {
+		if alike++; alike > limit.perTable || len(g.sizes) == limit.rows || len(g.room)+len(key)+len(val) > limit.bytes {
 			s.to = bytes.Clone(key)
 			return false
 		}
@@ -71,27 +71,27 @@ func readStretch(r Reader, from []byte, most extent) stretch {
 }
 
 // rows returns a copy of what was gathered.
-func (g *gathering) rows() []nearRow {
-	rows, room := make([]nearRow, len(g.sizes)), bytes.Clone(g.room)
+func (g *prefetchBuffer) rows() []prefetchedRow {
+	rows, room := make([]prefetchedRow, len(g.sizes)), bytes.Clone(g.room)
 	for i, size := range g.sizes {
 		key, end := size[0], size[0]+size[1]
-		rows[i], room = nearRow{room[:key:key], slot{val: room[key:end:end]}}, room[end:]
+		rows[i], room = prefetchedRow{room[:key:key], slot{val: room[key:end:end]}}, room[end:]
 	}
 	return rows
 }
 
 // has reports whether a key is in the range of the stretch.
-func (s *stretch) has(key []byte) bool {
+func (s *rowRange) has(key []byte) bool {
 	return bytes.Compare(s.from, key) <= 0 && bytes.Compare(key, s.to) < 0
 }
 
 // hasAll reports whether it has all rows in [lower, upper).
-func (s *stretch) hasAll(lower, upper []byte) bool {
+func (s *rowRange) hasAll(lower, upper []byte) bool {
 	return s.to != nil && upper != nil && bytes.Compare(s.from, lower) <= 0 && bytes.Compare(upper, s.to) <= 0
 }
 
 // get returns the row at a key, or nil.
-func (s *stretch) get(key []byte) *slot {
+func (s *rowRange) get(key []byte) *slot {
 	for i := range s.rows {
 		if bytes.Equal(s.rows[i].key, key) {
 			return &s.rows[i].slot
@@ -100,7 +100,7 @@ func (s *stretch) get(key []byte) *slot {
 	return nil
 }
 
-func (s *stretch) scan(lower, upper []byte, yield func([]byte, *slot) bool) {
+func (s *rowRange) scan(lower, upper []byte, yield func([]byte, *slot) bool) {
 	for i := range s.rows {
 		row := &s.rows[i]
 		if bytes.Compare(lower, row.key) <= 0 && bytes.Compare(row.key, upper) < 0 && !yield(row.key, &row.slot) {
@@ -109,28 +109,28 @@ func (s *stretch) scan(lower, upper []byte, yield func([]byte, *slot) bool) {
 	}
 }
 
-// A prefetched is a view that answers from a stretch of its rows where it can.
-type prefetched struct {
+// A prefetchReader is a view that answers from a stretch of its rows where it can.
+type prefetchReader struct {
 	Reader
-	near stretch
+	prefetch rowRange
 }
 
 // Get implements Reader.
-func (p *prefetched) Get(key []byte) (val []byte, ok bool, err error) {
-	if !p.near.has(key) {
+func (p *prefetchReader) Get(key []byte) (val []byte, ok bool, err error) {
+	if !p.prefetch.has(key) {
 		return p.Reader.Get(key)
 	}
-	if s := p.near.get(key); s != nil {
+	if s := p.prefetch.get(key); s != nil {
 		return bytes.Clone(s.val), true, nil // Otherwise one row would keep all of them in memory.
 	}
 	return nil, false, nil
 }
 
 // Scan implements Reader.
-func (p *prefetched) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
-	if reverse || !p.near.hasAll(lower, upper) {
+func (p *prefetchReader) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+	if reverse || !p.prefetch.hasAll(lower, upper) {
 		return p.Reader.Scan(lower, upper, reverse, yield)
 	}
-	p.near.scan(lower, upper, func(key []byte, s *slot) bool { return yield(key, s.val) })
+	p.prefetch.scan(lower, upper, func(key []byte, s *slot) bool { return yield(key, s.val) })
 	return nil
 }

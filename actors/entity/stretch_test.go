@@ -30,7 +30,7 @@ func TestAQuerySeesEveryRowWhateverItLooksAtFirst(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		get, scan := entity.Looking(store.Rows())
+		get, scan := entity.NewQueryView(store.Rows())
 		for range 20 {
 			table, key := tables[rng.IntN(len(tables))], entity.Key{}.U32(rng.Uint32N(4))
 			at := entity.RowKey(one, table, key)
@@ -55,20 +55,20 @@ func TestAQuerySeesEveryRowWhateverItLooksAtFirst(t *testing.T) {
 	}
 }
 
-// A damaged is a store in which one row cannot be read.
-type damaged struct {
+// A damagedReader is a store in which one row cannot be read.
+type damagedReader struct {
 	entity.Reader
 	at []byte
 }
 
-func (d damaged) Get(key []byte) ([]byte, bool, error) {
+func (d damagedReader) Get(key []byte) ([]byte, bool, error) {
 	if bytes.Equal(key, d.at) {
 		return nil, false, errors.New("it is damaged")
 	}
 	return d.Reader.Get(key)
 }
 
-func (d damaged) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (d damagedReader) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	met := false
 	err := d.Reader.Scan(lower, upper, reverse, func(key, val []byte) bool {
 		met = bytes.Equal(key, d.at)
@@ -91,7 +91,7 @@ func TestADamagedRowIsForWhoLooksForIt(t *testing.T) {
 		}
 	}
 	for bad := range keys {
-		get, _ := entity.Looking(damaged{store.Rows(), keys[bad]})
+		get, _ := entity.NewQueryView(damagedReader{store.Rows(), keys[bad]})
 		for i, key := range keys {
 			func() {
 				defer func() {
@@ -105,34 +105,34 @@ func TestADamagedRowIsForWhoLooksForIt(t *testing.T) {
 	}
 }
 
-// seeking counts how often a view has to find a key.
-type seeking struct {
+// seekCounter counts how often a view has to find a key.
+type seekCounter struct {
 	entity.Reader
 	seeks int
 }
 
-func (s *seeking) Get(key []byte) ([]byte, bool, error) {
+func (s *seekCounter) Get(key []byte) ([]byte, bool, error) {
 	s.seeks++
 	return s.Reader.Get(key)
 }
 
-func (s *seeking) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (s *seekCounter) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	s.seeks++
 	return s.Reader.Scan(lower, upper, reverse, yield)
 }
 
 func TestASmallEntityIsLoadedInThreeSeeksAndALargeOneIsStillWhole(t *testing.T) {
-	for rows, most := range map[int]int{5: 3, 50: 50} {
-		w := newWorld(t)
+	for rows, limit := range map[int]int{5: 3, 50: 50} {
+		w := newFixture(t)
 		var gets []*Act
 		for i := range rows {
 			w.must(Add(fmt.Sprint(i)), Say("hello"))
 			gets = append(gets, Get(fmt.Sprint(i)))
 		}
-		view, call := &seeking{Reader: w.store.Rows()}, w.call(ann, &DoRequest{CounterId: 1, RequestId: "r", Acts: gets})
-		out := entity.NewMemory(call.To, func() (entity.Reader, func()) { return view, func() {} }).Step(w.reg, call, w.turn)
-		if got := out.Reply.(*DoResponse).Numbers; !slices.Equal(got, slices.Repeat([]uint64{1}, rows)) || view.seeks > most {
-			t.Errorf("%d rows are read as %v in %d seeks, want ones in at most %d", rows, got, view.seeks, most)
+		view, call := &seekCounter{Reader: w.store.Rows()}, w.call(ann, &DoRequest{CounterId: 1, RequestId: "r", Acts: gets})
+		out := entity.NewMemory(call.To, func() (entity.Reader, func()) { return view, func() {} }).Step(w.reg, call, w.env)
+		if got := out.Reply.(*DoResponse).Numbers; !slices.Equal(got, slices.Repeat([]uint64{1}, rows)) || view.seeks > limit {
+			t.Errorf("%d rows are read as %v in %d seeks, want ones in at most %d", rows, got, view.seeks, limit)
 		}
 	}
 }

@@ -37,14 +37,14 @@ type SweepCount struct {
 // SweptClasses returns all classes of Swept.
 func (r *Registry) SweptClasses() []string {
 	all := []string{SweptMessages, SweptChanges}
-	for _, l := range r.limited {
+	for _, l := range r.ttlTables {
 		all = append(all, l.name())
 	}
 	return all
 }
 
-// count counts one thing that a sweep deletes.
-func (tx *Tx) count(class string) {
+// countSwept counts one thing that a sweep deletes.
+func (tx *Tx) countSwept(class string) {
 	if n := len(tx.swept); n == 0 || tx.swept[n-1].Class != class {
 		tx.swept = append(tx.swept, SweepCount{Class: class})
 	}
@@ -59,7 +59,7 @@ var sweepName pb.TimerKey
 func (m *Memory) scheduleSweep(tx *Tx, requests time.Time) {
 	var due time.Time
 	if last := m.head; len(tx.events) > 0 && last.Seq > last.Message { // It was kept by an earlier sweep because it was the last event.
-		at := tx.happened(last.Seq, last.At)
+		at := tx.eventTime(last.Seq, last.At)
 		due = time.UnixMilli(max(at, tx.now.Add(-RecoveryWindow.Of(tx.policy)).UnixMilli())).Add(RecoveryWindow.Of(tx.policy))
 	}
 	for _, e := range tx.events {
@@ -70,7 +70,7 @@ func (m *Memory) scheduleSweep(tx *Tx, requests time.Time) {
 			due = earlier(due, tx.now.Add(life))
 		}
 	}
-	due = earlier(earlier(due, requests), tx.limitedUntil())
+	due = earlier(earlier(due, requests), tx.firstExpiry())
 	if due.IsZero() {
 		return
 	}
@@ -95,21 +95,21 @@ func (m *Memory) sweepTime(t time.Time) int64 {
 }
 
 // Sweep sweeps the entity now, for the first time after a change of the policy.
-func (m *Memory) Sweep(r *Registry, turn Env) Outcome {
-	return m.guard(func() Outcome { return m.sweep(r, turn, r.changes...) })
+func (m *Memory) Sweep(r *Registry, env Env) Outcome {
+	return m.recoverStep(func() Outcome { return m.sweep(r, env, r.policyHooks...) })
 }
 
 // sweep deletes what has expired, and sets the timer again if there is more.
-func (m *Memory) sweep(r *Registry, turn Env, changes ...*change) Outcome {
-	tx := m.begin(r, &Call{To: m.ref, Caller: Caller{Tenant: m.ref.Tenant}}, turn) // Its tells may ask, within this tenant.
-	tx.notePast()
+func (m *Memory) sweep(r *Registry, env Env, changes ...*policyHook) Outcome {
+	tx := m.begin(r, &Call{To: m.ref, Caller: Caller{Tenant: m.ref.Tenant}}, env) // Its tells may ask, within this tenant.
+	tx.recordClockCorrection()
 	tx.dropTimer(sweepName)
 	for _, c := range changes {
 		if c.kind == m.ref.Kind {
 			c.run(tx)
 		}
 	}
-	next := earlier(m.sweepChanges(tx), tx.sweepLimited())
+	next := earlier(m.sweepChanges(tx), tx.sweepTTLTables())
 	if !next.Equal(tx.now) { // Otherwise this Step has read enough.
 		next = earlier(next, tx.sweepMessages())
 	}
@@ -120,9 +120,9 @@ func (m *Memory) sweep(r *Registry, turn Env, changes ...*change) Outcome {
 		next = earlier(next, tx.now.Add(RecoveryWindow.Of(tx.policy)))
 	}
 	extra := m.requests.save(m, tx, appendOutbox(nil, tx.tells))
-	extra = m.requests.sweep(m, extra, bucketOf(turn.Now.Add(-RequestWindow.Of(turn.Policy))))
+	extra = m.requests.sweep(m, extra, bucketOf(env.Now.Add(-RequestWindow.Of(env.Policy))))
 	if oldest, ok := m.requests.oldest(m); ok {
-		next = earlier(next, bucketEnd(oldest, RequestWindow.Of(turn.Policy)))
+		next = earlier(next, bucketEnd(oldest, RequestWindow.Of(env.Policy)))
 	}
 	m.sweepAt = 0
 	if !next.IsZero() {
@@ -133,7 +133,7 @@ func (m *Memory) sweep(r *Registry, turn Env, changes ...*change) Outcome {
 		tx.setTimer(sweepName, &pb.Timer{At: at})
 		m.sweepAt = at
 	}
-	return Outcome{NextTimer: tx.wake, Events: tx.events, Signals: tx.signals, Tells: tx.tells, Swept: tx.swept, Writes: m.keep(tx, extra)}
+	return Outcome{NextTimer: tx.nextTimer, Events: tx.events, Signals: tx.signals, Tells: tx.tells, Swept: tx.swept, Writes: m.applyWrites(tx, extra)}
 }
 
 // earlier returns the earlier of two times. The zero time is never.
@@ -156,12 +156,12 @@ func (m *Memory) sweepChanges(tx *Tx) (next time.Time) {
 			return false
 		}
 		change := h.class == pb.Class_CHANGE
-		if at := tx.happened(seq, h.at); change && at > until {
+		if at := tx.eventTime(seq, h.at); change && at > until {
 			next = time.UnixMilli(at).Add(RecoveryWindow.Of(tx.policy))
 			return false
 		}
 		if change {
-			tx.count(SweptChanges)
+			tx.countSwept(SweptChanges)
 		}
 		switch {
 		case change && run == 0:
@@ -202,13 +202,13 @@ func (tx *Tx) sweepMessages() (next time.Time) {
 			next = tx.now
 			return false
 		}
-		if at := tx.happened(seq, h.at); h.class == pb.Class_HISTORY {
+		if at := tx.eventTime(seq, h.at); h.class == pb.Class_HISTORY {
 			if at > until {
 				next = time.UnixMilli(at).Add(life)
 				return false
 			}
 			last = seq
-			tx.count(SweptMessages)
+			tx.countSwept(SweptMessages)
 		}
 		reached = seq + 1
 		return true

@@ -12,7 +12,7 @@ import (
 
 // A Table has the rows of one type of an entity. The type of its keys is generated from the
 // (table) option of the rows.
-type Table[K keyOf[K, M], T any, M rowOf[T]] struct{ family[T, M] }
+type Table[K keyOf[K, M], T any, M rowOf[T]] struct{ tableBase[T, M] }
 
 // keyOf is a generated type of keys for the rows M.
 type keyOf[K, M any] interface {
@@ -28,7 +28,7 @@ type rowOf[T any] interface {
 
 // TableBy returns the table whose keys are of type K.
 func TableBy[K keyOf[K, M], M rowOf[T], T any]() Table[K, T, M] {
-	return Table[K, T, M]{familyOf[T, M]()}
+	return Table[K, T, M]{newTableBase[T, M]()}
 }
 
 // Get returns the row with the key k, and whether there is one. If not, M is nil, whose
@@ -71,7 +71,7 @@ func (t Table[K, T, M]) Edit(r Viewer, k K) M {
 func (t Table[K, T, M]) Scan(r Viewer, prefix pb.Prefix[K]) iter.Seq2[K, M] {
 	v := r.view()
 	lower := rowKey(nil, v.ref, t.num, Key(prefix))
-	return t.scan(v, lower, after(lower), false)
+	return t.scan(v, lower, prefixEnd(lower), false)
 }
 
 // ScanAfter is Scan that begins after the key last, for pages. The zero key is before all
@@ -79,7 +79,7 @@ func (t Table[K, T, M]) Scan(r Viewer, prefix pb.Prefix[K]) iter.Seq2[K, M] {
 func (t Table[K, T, M]) ScanAfter(r Viewer, prefix pb.Prefix[K], last K) iter.Seq2[K, M] {
 	v := r.view()
 	lower := last.AppendTo(rowKey(nil, v.ref, t.num, nil))
-	return t.scan(v, append(lower, 0), after(rowKey(nil, v.ref, t.num, Key(prefix))), false)
+	return t.scan(v, append(lower, 0), prefixEnd(rowKey(nil, v.ref, t.num, Key(prefix))), false)
 }
 
 // ScanRange yields the rows whose keys are in [from, to).
@@ -117,7 +117,7 @@ func (t Table[K, T, M]) Delete(tx *Tx, k K) { tx.put(t.num, t.key(&tx.View, k), 
 func (t Table[K, T, M]) DeleteAll(tx *Tx, prefix pb.Prefix[K]) {
 	lower := rowKey(nil, tx.ref, t.num, Key(prefix))
 	tx.touch(t.num)
-	tx.deleteRange(lower, after(lower))
+	tx.deleteRange(lower, prefixEnd(lower))
 }
 
 // DeleteRange deletes all rows whose keys are in [from, to), as one write and without reading
@@ -134,10 +134,10 @@ func (t Table[K, T, M]) key(v *View, k K) []byte {
 }
 
 // A Row is a table with one row, which has no key.
-type Row[T any, M rowOf[T]] struct{ family[T, M] }
+type Row[T any, M rowOf[T]] struct{ tableBase[T, M] }
 
 // OneRow returns the table whose only row is of type T.
-func OneRow[T any, M rowOf[T]]() Row[T, M] { return Row[T, M]{familyOf[T, M]()} }
+func OneRow[T any, M rowOf[T]]() Row[T, M] { return Row[T, M]{newTableBase[T, M]()} }
 
 // Get returns the row, and whether there is one, as Table.Get does. To read it again costs nothing until another
 // such row is read: each hook of a message looks what type its conversation is.
@@ -166,24 +166,24 @@ func (t Row[T, M]) Put(tx *Tx, row M) { t.put(tx, tx.key(t.num, nil), row) }
 // Delete deletes the row, if there is one.
 func (t Row[T, M]) Delete(tx *Tx) { tx.put(t.num, tx.key(t.num, nil), &slot{}) }
 
-// A family is the common part of all tables.
-type family[T any, M rowOf[T]] struct {
-	num   uint32
-	stamp byte // rows begin with this tag and the stamp of their commit; 0: they have no stamp
+// A tableBase is the common part of all tables.
+type tableBase[T any, M rowOf[T]] struct {
+	num         uint32
+	revisionTag byte // rows begin with this tag and the stamp of their commit; 0: they have no stamp
 }
 
-func familyOf[T any, M rowOf[T]]() family[T, M] {
+func newTableBase[T any, M rowOf[T]]() tableBase[T, M] {
 	d := M(new(T)).ProtoReflect().Descriptor()
 	opt := tableOf(d)
 	if opt == nil {
 		panic("entity: " + string(d.FullName()) + " has no (table) option")
 	}
-	return family[T, M]{opt.Number, stampTag(d)}
+	return tableBase[T, M]{opt.Number, revisionTag(d)}
 }
 
-func (f family[T, M]) number() uint32 { return f.num }
+func (f tableBase[T, M]) number() uint32 { return f.num }
 
-func (f family[T, M]) get(v *View, key []byte) (M, bool) {
+func (f tableBase[T, M]) get(v *View, key []byte) (M, bool) {
 	slot := v.rows.get(key)
 	v.charge(1)
 	if slot == nil || slot.val == nil {
@@ -192,35 +192,35 @@ func (f family[T, M]) get(v *View, key []byte) (M, bool) {
 	return f.decode(v, slot), true
 }
 
-func (f family[T, M]) edit(row M, ok bool) M {
+func (f tableBase[T, M]) edit(row M, ok bool) M {
 	if !ok {
 		return M(new(T))
 	}
 	return clone[T, M](row)
 }
 
-func (f family[T, M]) put(tx *Tx, key []byte, row M) {
+func (f tableBase[T, M]) put(tx *Tx, key []byte, row M) {
 	room := 0
-	if f.stamp != 0 {
-		room = stampBytes
+	if f.revisionTag != 0 {
+		room = revisionBytes
 	}
 	val := make([]byte, room, room+row.SizeVT())
 	val, err := appendMessage(val, row)
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
-	if f.stamp != 0 {
-		val[0] = f.stamp
+	if f.revisionTag != 0 {
+		val[0] = f.revisionTag
 	}
-	tx.put(f.num, key, &slot{val: val, msg: row, stamped: f.stamp != 0})
+	tx.put(f.num, key, &slot{val: val, msg: row, hasRevision: f.revisionTag != 0})
 }
 
-// stampBytes is the beginning of a stamped row: the tag of the field stamp, a
+// revisionBytes is the beginning of a stamped row: the tag of the field stamp, a
 // fixed64, and the eight bytes of the stamp, which the commit queue fills in.
-const stampBytes = 9
+const revisionBytes = 9
 
-// stampTag returns the tag of the field stamp, or 0 if the table is not stamped.
-func stampTag(d protoreflect.MessageDescriptor) byte {
+// revisionTag returns the tag of the field stamp, or 0 if the table is not stamped.
+func revisionTag(d protoreflect.MessageDescriptor) byte {
 	if !tableOf(d).Stamped {
 		return 0
 	}
@@ -230,17 +230,17 @@ func stampTag(d protoreflect.MessageDescriptor) byte {
 // decode returns the decoded row of a slot, and caches it there. Commands see no stamps,
 // because a row that is not durable has none yet, and the result must not depend on what is
 // in memory.
-func (f family[T, M]) decode(v *View, s *slot) M {
+func (f tableBase[T, M]) decode(v *View, s *slot) M {
 	if s.msg != nil {
 		return s.msg.(M)
 	}
 	m := M(new(T))
 	val := s.val
-	if s.stamped = f.stamp != 0; s.stamped && v.tx != nil {
-		val = val[min(stampBytes, len(val)):]
+	if s.hasRevision = f.revisionTag != 0; s.hasRevision && v.tx != nil {
+		val = val[min(revisionBytes, len(val)):]
 	}
 	if err := m.UnmarshalVT(val); err != nil {
-		panic(fault{fmt.Errorf("decode a row of table %#x: %w", f.num, err)})
+		panic(storageFault{fmt.Errorf("decode a row of table %#x: %w", f.num, err)})
 	}
 	s.msg = m
 	return m
@@ -255,12 +255,12 @@ func clone[T any, M rowOf[T]](m M) M {
 
 // A slot is a row in memory. If val is nil, the row does not exist.
 type slot struct {
-	val     []byte
-	msg     Message // the decoded row; nil: not decoded yet
-	version uint64  // of the Step that wrote it; 0: it was read from the store
-	stamped bool    // val begins with a stamp, which is set when the row is committed
+	val         []byte
+	msg         Message // the decoded row; nil: not decoded yet
+	version     uint64  // of the Step that wrote it; 0: it was read from the store
+	hasRevision bool    // val begins with a stamp, which is set when the row is committed
 }
 
-// fault is the panic after a storage failure or a damaged row. Step recovers it, so that
+// storageFault is the panic after a storage failure or a damaged row. Step recovers it, so that
 // features do not have to handle it.
-type fault struct{ error }
+type storageFault struct{ error }

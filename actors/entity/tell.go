@@ -27,7 +27,7 @@ type Tell struct {
 
 var (
 	outboxHead  = OneRow[pb.OutboxHead]()
-	heard       = TableBy[pb.HeardKey]()
+	inbox       = TableBy[pb.HeardKey]()
 	outbox      = TableBy[pb.OutboxKey]()
 	deadLetters = TableBy[pb.DeadLetterKey]()
 )
@@ -49,7 +49,7 @@ func (tx *Tx) Continue(req Message) { tx.send(tx.ref, req) }
 
 // IsTell reports whether the command is a tell. Nobody reads its reply, and while it is refused as
 // overloaded, all later tells of its sender wait.
-func (tx *Tx) IsTell() bool { return tx.told }
+func (tx *Tx) IsTell() bool { return tx.isTell }
 
 // nextTell is the number of the next tell.
 func (tx *Tx) nextTell() uint64 {
@@ -65,11 +65,11 @@ func (tx *Tx) send(to Ref, req Message) {
 		panic(fmt.Sprintf("entity: %s cannot be sent to %s by %s", req.ProtoReflect().Descriptor().Name(), to, tx.ref))
 	}
 	if len(tx.tells) >= StepTells.Of(tx.policy) {
-		panic(tooMuch{"tells"})
+		panic(limitExceeded{"tells"})
 	}
 	body, err := req.MarshalVT()
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	t := &Tell{From: tx.ref, Number: tx.nextTell(), At: tx.now, Call: Call{Method: m, To: to, Caller: tx.caller, Req: req}}
 	t.row = &pb.Outbox{
@@ -81,33 +81,33 @@ func (tx *Tx) send(to Ref, req Message) {
 
 // Receive runs a tell on its receiver, unless that has received it before. A tell that is
 // refused counts as received, and is not retried. One that is overloaded or panics does not.
-func (m *Memory) Receive(r *Registry, t *Tell, turn Env) Outcome {
-	return m.guard(func() Outcome {
+func (m *Memory) Receive(r *Registry, t *Tell, env Env) Outcome {
+	return m.recoverStep(func() Outcome {
 		remember := func(tx *Tx) {
-			tx.told = true
-			heard.Put(tx, t.heardKey(), &pb.Heard{Number: t.Number})
+			tx.isTell = true
+			inbox.Put(tx, t.inboxKey(), &pb.Heard{Number: t.Number})
 		}
-		tx := m.begin(r, &t.Call, turn)
-		if last, ok := heard.Get(tx, t.heardKey()); ok && last.Number >= t.Number {
+		tx := m.begin(r, &t.Call, env)
+		if last, ok := inbox.Get(tx, t.inboxKey()); ok && last.Number >= t.Number {
 			return Outcome{Duplicate: true}
 		}
-		out := m.step(r, &t.Call, turn, remember)
+		out := m.step(r, &t.Call, env, remember)
 		if out.Err != nil && out.Err.Code != Overloaded {
-			tx := m.begin(r, &t.Call, turn)
+			tx := m.begin(r, &t.Call, env)
 			remember(tx)
 			if late := t.Call.Method.kind.OnRefusedTell; late != nil && t.From != m.ref {
 				late(tx, t.From)
 			}
 			out.Tells = tx.tells
-			out.Writes = m.keep(tx, appendOutbox(nil, tx.tells))
+			out.Writes = m.applyWrites(tx, appendOutbox(nil, tx.tells))
 		}
 		return out
 	})
 }
 
-// heardKey returns the key of the row that notes that this tell was received. There is one
+// inboxKey returns the key of the row that notes that this tell was received. There is one
 // row for each sender, and one for each replayed tell, because these come out of order.
-func (t *Tell) heardKey() pb.HeardKey {
+func (t *Tell) inboxKey() pb.HeardKey {
 	k := pb.HeardKey{From: t.From.key()}
 	if t.Replayed {
 		k.Again = string(Key(nil).U64(t.Number))
@@ -117,14 +117,14 @@ func (t *Tell) heardKey() pb.HeardKey {
 
 // DeleteInboxRow deletes the note that a tell was received, once its sender has durably deleted
 // the tell, and unless a later one was received since.
-func (m *Memory) DeleteInboxRow(r *Registry, t *Tell, turn Env) Outcome {
-	return m.guard(func() Outcome {
-		tx := m.begin(r, &t.Call, turn)
-		if last, ok := heard.Get(tx, t.heardKey()); !ok || last.Number > t.Number {
+func (m *Memory) DeleteInboxRow(r *Registry, t *Tell, env Env) Outcome {
+	return m.recoverStep(func() Outcome {
+		tx := m.begin(r, &t.Call, env)
+		if last, ok := inbox.Get(tx, t.inboxKey()); !ok || last.Number > t.Number {
 			return Outcome{}
 		}
-		heard.Delete(tx, t.heardKey())
-		return Outcome{Writes: m.keep(tx, nil)}
+		inbox.Delete(tx, t.inboxKey())
+		return Outcome{Writes: m.applyWrites(tx, nil)}
 	})
 }
 
@@ -145,7 +145,7 @@ func appendOutbox(writes []Write, tells []*Tell) []Write {
 	for _, t := range tells {
 		val, err := t.row.MarshalVT()
 		if err != nil {
-			panic(fault{err})
+			panic(storageFault{err})
 		}
 		writes = append(writes, Write{Key: t.key(outbox.num), Val: val})
 	}
@@ -159,7 +159,7 @@ func (t *Tell) Done() []Write { return []Write{{Key: t.key(outbox.num)}} }
 func (t *Tell) DeadLetter(reason string, now time.Time) []Write {
 	val, err := (&pb.DeadLetter{Tell: t.row, Reason: reason, ParkedAt: now.UnixMilli()}).MarshalVT()
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	return []Write{{Key: t.key(outbox.num)}, {Key: t.key(deadLetters.num), Val: val}}
 }
@@ -188,7 +188,7 @@ func (r *Registry) OutboxAfter(rows Reader, t *Tell, yield func(*Tell) bool) err
 	prefix := systemPrefix(t.From.Shard(), outbox.num)
 	last := t.key(outbox.num)
 	pair := last[:len(last)-8]
-	return r.scanFrom(rows, prefix, append(last, 0), after(pair), parseOutbox, yield)
+	return r.scanFrom(rows, prefix, append(last, 0), prefixEnd(pair), parseOutbox, yield)
 }
 
 // DeadLetters calls yield with all dead letters of a shard.
@@ -202,7 +202,7 @@ func (r *Registry) DeadLetters(rows Reader, shard uint16, yield func(*Tell) bool
 }
 
 func (r *Registry) scanTells(rows Reader, prefix []byte, parse func([]byte) (*pb.Outbox, error), yield func(*Tell) bool) error {
-	return r.scanFrom(rows, prefix, prefix, after(prefix), parse, yield)
+	return r.scanFrom(rows, prefix, prefix, prefixEnd(prefix), parse, yield)
 }
 
 // scanFrom yields the tells in [lower, upper) of a table whose rows start with
@@ -233,7 +233,7 @@ func (r *Registry) tellOf(k Key, row *pb.Outbox) *Tell {
 	t := &Tell{From: from, Number: key.Number, row: row, At: time.UnixMilli(row.At), Replayed: row.Again}
 	t.Call = Call{To: refOf(key.To), Caller: Caller{Tenant: from.Tenant, User: row.User, Number: row.UserNumber, Device: row.Device}}
 	if t.Call.To.IsExternal() { // It is an event for a follower: see Owed.
-		t.Unknown = r.followers[row.Method] == nil
+		t.Unknown = r.consumers[row.Method] == nil
 		return t
 	}
 	m := r.byName[row.Method]

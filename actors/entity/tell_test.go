@@ -9,25 +9,25 @@ import (
 	"kith/actors/pb"
 )
 
-// hear delivers a tell.
-func (w *world) hear(t *entity.Tell) entity.Outcome {
+// receive delivers a tell.
+func (w *fixture) receive(t *entity.Tell) entity.Outcome {
 	w.Helper()
 	m := w.memory(t.Call.To)
-	return w.take(m, m.Receive(w.reg, t, w.turn))
+	return w.take(m, m.Receive(w.reg, t, w.env))
 }
 
 // done takes a tell out of the outbox, and has the receiver forget it.
-func (w *world) done(t *entity.Tell) {
+func (w *fixture) done(t *entity.Tell) {
 	w.Helper()
 	if err := w.store.Commit(t.Done()); err != nil {
 		w.Fatal(err)
 	}
 	m := w.memory(t.Call.To)
-	w.take(m, m.DeleteInboxRow(w.reg, t, w.turn))
+	w.take(m, m.DeleteInboxRow(w.reg, t, w.env))
 }
 
 // outbox reads the tells that lie in the store, in the order of delivery.
-func (w *world) outbox(dead bool) (all []*entity.Tell) {
+func (w *fixture) outbox(dead bool) (all []*entity.Tell) {
 	w.Helper()
 	read := w.reg.Outbox
 	if dead {
@@ -45,14 +45,14 @@ func (w *world) outbox(dead bool) (all []*entity.Tell) {
 	return all
 }
 
-func (w *world) count(ref entity.Ref, key string) uint64 {
+func (w *fixture) count(ref entity.Ref, key string) uint64 {
 	w.Helper()
 	out := w.step(w.call(ann, &DoRequest{CounterId: ref.ID, Acts: []*Act{Get(key)}}))
 	return out.Reply.(*DoResponse).Numbers[0]
 }
 
 func TestTellsAreNumberedInOrderAcrossReceiversAndReloads(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(To(2, Add("a")), To(3, Add("a")), To(2, Add("b")))
 	w.restart()
 	w.must(To(2, Add("c")))
@@ -69,7 +69,7 @@ func TestTellsAreNumberedInOrderAcrossReceiversAndReloads(t *testing.T) {
 	for _, tell := range w.outbox(false) {
 		if tell.Call.To == two {
 			numbers = append(numbers, tell.Number)
-			if tell.Call.Method.Name != "Counters.Told" || tell.Call.Caller != ann || tell.From != one || tell.At.UnixMilli() != w.turn.Now.UnixMilli() {
+			if tell.Call.Method.Name != "Counters.Told" || tell.Call.Caller != ann || tell.From != one || tell.At.UnixMilli() != w.env.Now.UnixMilli() {
 				t.Errorf("tell %d was read as %+v", tell.Number, tell)
 			}
 		}
@@ -78,19 +78,19 @@ func TestTellsAreNumberedInOrderAcrossReceiversAndReloads(t *testing.T) {
 }
 
 func TestATellIsHeardOnceHoweverOftenItArrives(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a"), Say("heard")), To(2, Add("b")))
 	first, second := w.pending[0], w.pending[1]
 	for i, want := range []bool{false, true, true} {
-		if out := w.hear(first); out.Duplicate != want || out.Err != nil || want && len(out.Writes) > 0 {
+		if out := w.receive(first); out.Duplicate != want || out.Err != nil || want && len(out.Writes) > 0 {
 			t.Errorf("arrival %d: %s", i, spell(out))
 		}
 		if i == 1 {
 			w.restart()
 		}
 	}
-	w.hear(second)
-	if out := w.hear(first); !out.Duplicate {
+	w.receive(second)
+	if out := w.receive(first); !out.Duplicate {
 		t.Errorf("the first after the second: %s", spell(out))
 	}
 	if a, b := w.count(two, "a"), w.count(two, "b"); a != 1 || b != 1 {
@@ -108,21 +108,21 @@ func TestATellIsHeardOnceHoweverOftenItArrives(t *testing.T) {
 }
 
 func TestARefusedTellIsHeard(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a"), Refuse(uint32(entity.Denied))), To(2, Write(uint32(entity.StepWrites.Of(&w.policy)+1))), To(2, Add("a")))
 	refused, over, fine := w.pending[0], w.pending[1], w.pending[2]
-	out := w.hear(refused)
+	out := w.receive(refused)
 	wantCode(t, out.Err, entity.Denied)
-	if out := w.hear(refused); !out.Duplicate {
+	if out := w.receive(refused); !out.Duplicate {
 		t.Errorf("again: %s", spell(out))
 	}
-	wantCode(t, w.hear(over).Err, entity.TooLarge)
+	wantCode(t, w.receive(over).Err, entity.TooLarge)
 	w.done(refused)
 	w.done(over)
 	if n := w.rows(two, heardTable); n != 0 {
 		t.Errorf("%d rows are left after refusals", n)
 	}
-	if out := w.hear(fine); out.Err != nil || out.Duplicate {
+	if out := w.receive(fine); out.Err != nil || out.Duplicate {
 		t.Errorf("the next one: %s", spell(out))
 	}
 	if a := w.count(two, "a"); a != 1 {
@@ -132,10 +132,10 @@ func TestARefusedTellIsHeard(t *testing.T) {
 
 func TestAnOverloadedOrPanickingTellIsNotHeard(t *testing.T) {
 	for name, act := range map[string]*Act{"overloaded": Refuse(uint32(entity.Overloaded)), "a panic": Panic("a bug")} {
-		w := newWorld(t)
+		w := newFixture(t)
 		w.must(Say("x"), To(2, Add("a"), act))
 		for range 3 {
-			out := w.hear(w.pending[0])
+			out := w.receive(w.pending[0])
 			if out.Duplicate || out.Err == nil || len(out.Writes) > 0 {
 				t.Errorf("%s: %s", name, spell(out))
 			}
@@ -149,13 +149,13 @@ func TestAnOverloadedOrPanickingTellIsNotHeard(t *testing.T) {
 // The memory of a tell goes when the sender's row is gone, but not that of a
 // later one, and what is gone before a parked tell goes with it.
 func TestForgettingATellKeepsLaterOnes(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")), To(2, Add("a")), To(2, Panic("a bug")))
 	first, second, parked := w.pending[0], w.pending[1], w.pending[2]
-	w.hear(first)
-	w.hear(second)
+	w.receive(first)
+	w.receive(second)
 	w.done(first)
-	if out := w.hear(second); !out.Duplicate {
+	if out := w.receive(second); !out.Duplicate {
 		t.Errorf("the second is forgotten with the first: %s", spell(out))
 	}
 	w.done(parked)
@@ -165,7 +165,7 @@ func TestForgettingATellKeepsLaterOnes(t *testing.T) {
 }
 
 func TestATellOfAnUnknownMethodIsReadAndCanBeParked(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")))
 	other, err := entity.NewIn("kith.nothing")
 	if err != nil {
@@ -177,7 +177,7 @@ func TestATellOfAnUnknownMethodIsReadAndCanBeParked(t *testing.T) {
 	if len(lost) != 1 || lost[0].Call.Method != nil || lost[0].Call.To != two || lost[0].Number != 1 {
 		t.Fatalf("the outbox of a server that does not know the method: %+v", lost)
 	}
-	if err := w.store.Commit(lost[0].DeadLetter("nobody knows it", w.turn.Now)); err != nil {
+	if err := w.store.Commit(lost[0].DeadLetter("nobody knows it", w.env.Now)); err != nil {
 		t.Fatal(err)
 	}
 	if out, dead := w.system(outboxTable), w.system(deadTable); out != 0 || dead != 1 {
@@ -197,7 +197,7 @@ func TestATellOfAnUnknownMethodIsReadAndCanBeParked(t *testing.T) {
 }
 
 func TestATellWhoseRequestCannotBeReadIsOfNoMethod(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")))
 	lower, upper := entity.System(one.Shard(), outboxTable)
 	var key []byte
@@ -219,13 +219,13 @@ func TestATellWhoseRequestCannotBeReadIsOfNoMethod(t *testing.T) {
 // A dead letter comes back after later tells of its sender, and is still heard,
 // once.
 func TestAReplayedTellIsHeardAfterLaterOnes(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")), To(2, Add("b")))
 	parked, later := w.pending[0], w.pending[1]
-	if err := w.store.Commit(parked.DeadLetter("a bug", w.turn.Now)); err != nil {
+	if err := w.store.Commit(parked.DeadLetter("a bug", w.env.Now)); err != nil {
 		t.Fatal(err)
 	}
-	w.hear(later)
+	w.receive(later)
 	found := w.outbox(true)[0]
 	if err := w.store.Commit(found.Replay()); err != nil {
 		t.Fatal(err)
@@ -238,12 +238,12 @@ func TestAReplayedTellIsHeardAfterLaterOnes(t *testing.T) {
 		}
 	}
 	for i, want := range []bool{false, true} {
-		if out := w.hear(back); out.Duplicate != want || out.Err != nil {
+		if out := w.receive(back); out.Duplicate != want || out.Err != nil {
 			t.Errorf("arrival %d: %s", i, spell(out))
 		}
 		w.restart()
 	}
-	if out := w.hear(later); !out.Duplicate {
+	if out := w.receive(later); !out.Duplicate {
 		t.Errorf("the later one again: %s", spell(out))
 	}
 	if a, b := w.count(two, "a"), w.count(two, "b"); a != 1 || b != 1 {
@@ -262,14 +262,14 @@ func TestATellThatNobodyCanRunPanics(t *testing.T) {
 		"another kind":   {CounterId: 2, ToUser: true},
 		"itself":         {CounterId: 1},
 	} {
-		w := newWorld(t)
+		w := newFixture(t)
 		out := w.do(Say("x"), &Act{What: &Act_Tell{Tell: tell}})
 		if out.Panic == "" || len(out.Writes) > 0 {
 			t.Errorf("%s: %s", name, spell(out))
 		}
 	}
 	for name, req := range map[string]entity.Message{"a query": &LookRequest{}, "no request": &Said{}} {
-		w := newWorld(t, hook(entity.Before(func(tx *entity.Tx, _ *DoRequest) error {
+		w := newFixture(t, hook(entity.Before(func(tx *entity.Tx, _ *DoRequest) error {
 			tx.Tell(two, req)
 			return nil
 		})))
@@ -280,7 +280,7 @@ func TestATellThatNobodyCanRunPanics(t *testing.T) {
 }
 
 func TestADamagedOutboxIsSaid(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")), To(2, Add("b")))
 	lower, upper := entity.System(one.Shard(), outboxTable)
 	var first []byte

@@ -8,8 +8,8 @@ import (
 )
 
 var (
-	timers = TableBy[pb.TimerKey]()
-	dues   = TableBy[pb.DueKey]()
+	timers     = TableBy[pb.TimerKey]()
+	timerIndex = TableBy[pb.DueKey]()
 )
 
 // A DueTimer is a timer that may be due.
@@ -28,7 +28,7 @@ func (d *DueTimer) Name() string { return string(d.name.AppendTo(nil)) }
 // indexKey returns the key of the timer in the index by time.
 func (d *DueTimer) indexKey() []byte {
 	k := pb.DueKey{At: uint64(d.At), Entity: d.Ref.key(), Method: d.name.Method, Name: d.name.Name}
-	return k.AppendTo(systemPrefix(d.Ref.Shard(), dues.num))
+	return k.AppendTo(systemPrefix(d.Ref.Shard(), timerIndex.num))
 }
 
 // TellAt sets a timer: at a time, the entity runs a command for the caller of this Step. It
@@ -57,7 +57,7 @@ func (tx *Tx) tellAt(key Key, when time.Time, req Message, by Caller) {
 	}
 	body, err := req.MarshalVT()
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	tx.setTimer(pb.TimerKey{Method: m.Name, Name: string(key)}, &pb.Timer{
 		At: max(1, when.UnixMilli()), User: by.User, UserNumber: by.Number, Device: by.Device, Request: body,
@@ -88,8 +88,8 @@ func (tx *Tx) setTimer(name pb.TimerKey, row *pb.Timer) {
 		tx.index = append(tx.index, Write{Key: d.indexKey(), Val: []byte{}})
 	}
 	timers.Put(tx, name, row)
-	if tx.wake == 0 || row.At < tx.wake {
-		tx.wake = row.At
+	if tx.nextTimer == 0 || row.At < tx.nextTimer {
+		tx.nextTimer = row.At
 	}
 }
 
@@ -108,26 +108,26 @@ func (tx *Tx) dropTimer(name pb.TimerKey) (at int64) {
 
 // Fire runs the command of a timer, unless it has run before, or the timer was replaced or
 // cancelled. A refused command counts as run. If it is overloaded or panics, the timer stays.
-func (m *Memory) Fire(r *Registry, d *DueTimer, turn Env) Outcome {
-	return m.guard(func() Outcome {
-		tx := m.begin(r, &Call{To: d.Ref}, turn)
+func (m *Memory) Fire(r *Registry, d *DueTimer, env Env) Outcome {
+	return m.recoverStep(func() Outcome {
+		tx := m.begin(r, &Call{To: d.Ref}, env)
 		row, ok := timers.Get(tx, d.name)
 		if !ok || row.At != d.At {
 			return Outcome{Duplicate: true, Writes: []Write{{Key: d.indexKey()}}}
 		}
 		if d.Method() == "" {
-			return m.sweep(r, turn)
+			return m.sweep(r, env)
 		}
 		call := timerCall(r, d, row)
 		if call == nil {
 			return Outcome{Err: Errorf(Unsupported, "this server cannot read the request")}
 		}
 		gone := func(tx *Tx) { tx.dropTimer(d.name) }
-		out := m.step(r, call, turn, gone)
+		out := m.step(r, call, env, gone)
 		if out.Err != nil && out.Err.Code != Overloaded {
-			tx := m.begin(r, call, turn)
+			tx := m.begin(r, call, env)
 			gone(tx)
-			out.Writes = m.keep(tx, nil)
+			out.Writes = m.applyWrites(tx, nil)
 		}
 		return out
 	})
@@ -149,9 +149,9 @@ func timerCall(r *Registry, d *DueTimer, row *pb.Timer) *Call {
 
 // DeadLetterTimer makes a timer whose command cannot be run a dead letter, as a tell from the entity
 // to itself.
-func (m *Memory) DeadLetterTimer(r *Registry, d *DueTimer, reason string, turn Env) Outcome {
-	return m.guard(func() Outcome {
-		tx := m.begin(r, &Call{To: d.Ref}, turn)
+func (m *Memory) DeadLetterTimer(r *Registry, d *DueTimer, reason string, env Env) Outcome {
+	return m.recoverStep(func() Outcome {
+		tx := m.begin(r, &Call{To: d.Ref}, env)
 		row, ok := timers.Get(tx, d.name)
 		if !ok || row.At != d.At {
 			return Outcome{}
@@ -161,15 +161,15 @@ func (m *Memory) DeadLetterTimer(r *Registry, d *DueTimer, reason string, turn E
 		t := &Tell{From: d.Ref, Number: tx.nextTell(), Call: Call{To: d.Ref}, row: &pb.Outbox{
 			Method: d.Method(), User: row.User, UserNumber: row.UserNumber, Device: row.Device, Request: row.Request, At: row.At,
 		}}
-		return Outcome{Writes: m.keep(tx, t.DeadLetter(reason, tx.now)[1:])} // Without the deletion from the outbox.
+		return Outcome{Writes: m.applyWrites(tx, t.DeadLetter(reason, tx.now)[1:])} // Without the deletion from the outbox.
 	})
 }
 
 // DueTimers calls yield with the timers of a shard that are due, in the order of their times,
 // until it returns false. It returns the time of the next one, in Unix milliseconds, or 0.
 func DueTimers(rows Reader, shard uint16, now time.Time, yield func(DueTimer) bool) (next int64, err error) {
-	prefix := systemPrefix(shard, dues.num)
-	err = rows.Scan(prefix, after(prefix), false, func(key, _ []byte) bool {
+	prefix := systemPrefix(shard, timerIndex.num)
+	err = rows.Scan(prefix, prefixEnd(prefix), false, func(key, _ []byte) bool {
 		d := dueOf(key[len(prefix):])
 		if d.At > now.UnixMilli() || !yield(d) {
 			next = d.At
@@ -183,12 +183,12 @@ func DueTimers(rows Reader, shard uint16, now time.Time, yield func(DueTimer) bo
 // TimersAfter calls yield with the timers of a shard after another one, due or not, until it
 // returns false. If last is nil, it begins with the first one.
 func TimersAfter(rows Reader, shard uint16, last *DueTimer, yield func(DueTimer) bool) error {
-	prefix := systemPrefix(shard, dues.num)
+	prefix := systemPrefix(shard, timerIndex.num)
 	from := prefix
 	if last != nil {
 		from = append(last.indexKey(), 0)
 	}
-	return rows.Scan(from, after(prefix), false, func(key, _ []byte) bool {
+	return rows.Scan(from, prefixEnd(prefix), false, func(key, _ []byte) bool {
 		return yield(dueOf(key[len(prefix):]))
 	})
 }

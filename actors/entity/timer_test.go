@@ -12,10 +12,10 @@ import (
 )
 
 // due is what the store says is due now, in the order of its times.
-func (w *world) due() (all []entity.DueTimer) {
+func (w *fixture) due() (all []entity.DueTimer) {
 	w.Helper()
 	for shard := range uint16(entity.Shards) {
-		_, err := entity.DueTimers(w.store.Rows(), shard, w.turn.Now, func(d entity.DueTimer) bool {
+		_, err := entity.DueTimers(w.store.Rows(), shard, w.env.Now, func(d entity.DueTimer) bool {
 			if d.Method() != "" { // The kernel's own is another test's.
 				all = append(all, d)
 			}
@@ -30,23 +30,23 @@ func (w *world) due() (all []entity.DueTimer) {
 }
 
 // fire fires a timer.
-func (w *world) fire(d entity.DueTimer) entity.Outcome {
+func (w *fixture) fire(d entity.DueTimer) entity.Outcome {
 	w.Helper()
 	m := w.memory(d.Ref)
-	return w.take(m, m.Fire(w.reg, &d, w.turn))
+	return w.take(m, m.Fire(w.reg, &d, w.env))
 }
 
 // in is a time from now, in unix milliseconds.
-func (w *world) in(d time.Duration) int64 { return w.turn.Now.Add(d).UnixMilli() }
+func (w *fixture) in(d time.Duration) int64 { return w.env.Now.Add(d).UnixMilli() }
 
 func TestATimerFiresOnceAtItsTime(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Later("a", w.in(time.Minute), Add("fired")))
 	if got := w.due(); len(got) != 0 {
 		t.Fatalf("due before its time: %v", got)
 	}
 	w.restart()
-	w.turn.Now = w.turn.Now.Add(time.Minute)
+	w.env.Now = w.env.Now.Add(time.Minute)
 	due := w.due()
 	if len(due) != 1 || due[0].Ref != one || due[0].Method() != "Counters.Told" {
 		t.Fatalf("due = %v, want one of counter 1", due)
@@ -64,15 +64,15 @@ func TestATimerFiresOnceAtItsTime(t *testing.T) {
 }
 
 func TestATimerOfTheSameKeyIsReplacedAndOneCanBeCancelled(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Later("a", w.in(time.Minute), Add("first")), Later("b", w.in(time.Minute), Add("cancelled")))
 	w.must(Later("a", w.in(2*time.Minute), Add("second")), Cancel("b"), Cancel("never set"))
-	w.turn.Now = w.turn.Now.Add(time.Minute)
+	w.env.Now = w.env.Now.Add(time.Minute)
 	if got := w.due(); len(got) != 0 {
 		t.Errorf("due = %v, want none: one was put off, one cancelled", got)
 	}
 	w.must(Later("a", w.in(time.Minute), Add("third"))) // The same time again.
-	w.turn.Now = w.turn.Now.Add(time.Minute)
+	w.env.Now = w.env.Now.Add(time.Minute)
 	for _, d := range w.due() {
 		w.fire(d)
 	}
@@ -80,12 +80,12 @@ func TestATimerOfTheSameKeyIsReplacedAndOneCanBeCancelled(t *testing.T) {
 }
 
 func TestATimerMaySetItselfAgain(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	again := w.in(2 * time.Minute)
 	w.must(Later("a", w.in(time.Minute), Add("fired"), Later("a", again, Add("again"))))
-	w.turn.Now = w.turn.Now.Add(time.Minute)
+	w.env.Now = w.env.Now.Add(time.Minute)
 	w.fire(w.due()[0])
-	w.turn.Now = w.turn.Now.Add(time.Minute)
+	w.env.Now = w.env.Now.Add(time.Minute)
 	due := w.due()
 	if len(due) != 1 {
 		t.Fatalf("due = %v, want the one that it set", due)
@@ -95,10 +95,10 @@ func TestATimerMaySetItselfAgain(t *testing.T) {
 }
 
 func TestARefusedTimerIsOverAndOneThatPanicsOrIsOverloadedIsNot(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Later("refused", w.in(1), Add("undone"), Refuse(uint32(entity.Denied))),
 		Later("overloaded", w.in(2), Refuse(uint32(entity.Overloaded))), Later("panics", w.in(3), Panic("a bug")))
-	w.turn.Now = w.turn.Now.Add(time.Second)
+	w.env.Now = w.env.Now.Add(time.Second)
 	for _, d := range w.due() {
 		w.fire(d)
 	}
@@ -109,8 +109,8 @@ func TestARefusedTimerIsOverAndOneThatPanicsOrIsOverloadedIsNot(t *testing.T) {
 	wantNumbers(t, "undone", w.must(Get("undone")), 0)
 
 	m := w.memory(one)
-	w.take(m, m.DeadLetterTimer(w.reg, &left[1], "it panicked", w.turn))
-	w.take(m, m.DeadLetterTimer(w.reg, &left[1], "it panicked", w.turn)) // Late, or twice.
+	w.take(m, m.DeadLetterTimer(w.reg, &left[1], "it panicked", w.env))
+	w.take(m, m.DeadLetterTimer(w.reg, &left[1], "it panicked", w.env)) // Late, or twice.
 	if got := w.due(); len(got) != 1 {
 		t.Errorf("due = %v after one was parked, want the other", got)
 	}
@@ -121,13 +121,13 @@ func TestARefusedTimerIsOverAndOneThatPanicsOrIsOverloadedIsNot(t *testing.T) {
 }
 
 func TestWhatIsToldToItselfGoesOnInAnotherStep(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Add("a"), GoOn(Add("a"), GoOn(Add("a"))))
 	for len(w.pending) > 0 {
 		tell := w.pending[0]
 		w.pending = w.pending[1:]
-		w.hear(tell)
-		if again := w.hear(tell); !again.Duplicate {
+		w.receive(tell)
+		if again := w.receive(tell); !again.Duplicate {
 			t.Errorf("it was heard twice: %s", spell(again))
 		}
 		w.done(tell)
@@ -139,35 +139,35 @@ func TestWhatIsToldToItselfGoesOnInAnotherStep(t *testing.T) {
 }
 
 func TestAStampedRowSaysWhichCommitWroteItToQueriesOnly(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(MarkRow("a"))
-	first := w.stamp
+	first := w.revision
 	w.must(MarkRow("b"))
 	look := w.ask(&LookRequest{Acts: []*Act{Recall("a"), Recall("b")}})
-	wantNumbers(t, "stamps", look.Numbers, first, w.stamp)
+	wantNumbers(t, "stamps", look.Numbers, first, w.revision)
 	for _, cold := range []bool{false, true} {
 		if cold {
 			w.restart()
 		}
 		wantNumbers(t, "what a command sees", w.must(Recall("a"), MarkRow("a"), Recall("a")), 0, 0)
 	}
-	wantNumbers(t, "the stamp after another write", w.ask(&LookRequest{Acts: []*Act{Recall("a")}}).Numbers, w.stamp)
+	wantNumbers(t, "the stamp after another write", w.ask(&LookRequest{Acts: []*Act{Recall("a")}}).Numbers, w.revision)
 }
 
-// unreadable is rows of which those of one entity are damaged.
-type unreadable struct {
+// unreadableEntity is rows of which those of one entity are damaged.
+type unreadableEntity struct {
 	entity.Reader
 	ref entity.Ref
 }
 
-func (u unreadable) Get(key []byte) ([]byte, bool, error) {
+func (u unreadableEntity) Get(key []byte) ([]byte, bool, error) {
 	if entity.RefOfKey(key) == u.ref {
 		return nil, false, fmt.Errorf("a block: %w", entity.Errorf(entity.Damaged, "it is damaged"))
 	}
 	return u.Reader.Get(key)
 }
 
-func (u unreadable) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (u unreadableEntity) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	if entity.RefOfKey(lower) == u.ref {
 		return fmt.Errorf("a block: %w", entity.Errorf(entity.Damaged, "it is damaged"))
 	}
@@ -175,33 +175,33 @@ func (u unreadable) Scan(lower, upper []byte, reverse bool, yield func(key, val 
 }
 
 func TestWhoAsksADamagedEntityHearsAnError(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("here"))
 	other := one
 	other.ID = 2
-	out := w.reg.Query(unreadable{w.store.Rows(), other}, w.call(ann, &LookRequest{CounterId: 1, Acts: []*Act{Ask(2)}}), w.turn)
+	out := w.reg.Query(unreadableEntity{w.store.Rows(), other}, w.call(ann, &LookRequest{CounterId: 1, Acts: []*Act{Ask(2)}}), w.env)
 	if out.Fault != nil || out.Err == nil || out.Err.Code != entity.Damaged {
 		t.Errorf("the query ends with %v and the fault %v, want an error that it may heed", out.Err, out.Fault)
 	}
 }
 
 func TestAQueryAsksOthersForItsViewerWithinTheirBound(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.step(w.call(ann, &DoRequest{CounterId: 2, Acts: []*Act{Set("a", 4), Set("b", 3)}}))
 	wantNumbers(t, "the other's sum", w.ask(&LookRequest{Acts: []*Act{Ask(2), Ask(1)}}).Numbers, 7, 0)
 
-	eve := w.reg.Query(w.store.Rows(), w.call(caller("eve"), &LookRequest{CounterId: 1, Acts: []*Act{Ask(2)}}), w.turn)
+	eve := w.reg.Query(w.store.Rows(), w.call(caller("eve"), &LookRequest{CounterId: 1, Acts: []*Act{Ask(2)}}), w.env)
 	wantCode(t, eve.Err, entity.Denied)
 
 	entity.QueryAsks.Set(&w.policy, 2)
 	tooMany := w.call(ann, &LookRequest{CounterId: 1, Acts: []*Act{Ask(2), Ask(2), Ask(2)}})
-	if out := w.reg.Query(w.store.Rows(), tooMany, w.turn); out.ExceededLimit == "" {
+	if out := w.reg.Query(w.store.Rows(), tooMany, w.env); out.ExceededLimit == "" {
 		t.Errorf("three were asked where two may be: %s", spell(out))
 	}
 }
 
 func TestTheLastEventAndASignalNameWhomTheyAreFor(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	out := w.do(Last("goodbye"), Say("he is gone"), Whisper("psst"))
 	if out.Events[0].LastFor != ann.Number || out.Events[1].LastFor != 0 {
 		t.Errorf("leaving = %d and %d, want ann and nobody", out.Events[0].LastFor, out.Events[1].LastFor)
@@ -217,7 +217,7 @@ func TestTheLastEventAndASignalNameWhomTheyAreFor(t *testing.T) {
 func TestRangesAndRowsAgreeWithAMap(t *testing.T) {
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 1))
-		w := newWorld(t)
+		w := newFixture(t)
 		w.held = true
 		want := map[string]int64{}
 		for range 40 {
@@ -261,7 +261,7 @@ func TestRangesAndRowsAgreeWithAMap(t *testing.T) {
 }
 
 func TestDroppedEventsAreGoneAndTheFloorRises(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for range 6 {
 		w.must(Say("x"))
 	}
@@ -287,15 +287,15 @@ func TestDroppedEventsAreGoneAndTheFloorRises(t *testing.T) {
 }
 
 func TestChangesAndRequestIDsGoAfterTheirWindows(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	asked := w.call(ann, &DoRequest{CounterId: 1, RequestId: "r1", Acts: []*Act{Say("stays")}})
 	w.step(asked)
 	w.must(Note(1), Note(1), Say("stays, too"), Note(1), Say("the last"))
-	if w.rows(one, requestedTable) != 1 {
+	if w.rows(one, requestTable) != 1 {
 		t.Fatal("the request is not remembered")
 	}
 	w.sweepFor(entity.RequestWindow.Of(&w.policy) + 10*time.Hour)
-	if n := w.rows(one, requestedTable); n != 0 {
+	if n := w.rows(one, requestTable); n != 0 {
 		t.Errorf("%d request ids are left after their window", n)
 	}
 	wantNumbers(t, "the log within the recovery window", w.must(Log()), 1, 2, 3, 4, 5, 6)
@@ -312,7 +312,7 @@ func TestChangesAndRequestIDsGoAfterTheirWindows(t *testing.T) {
 
 // A log whose last messages were dropped has nothing to be swept below its head.
 func TestALogWithNothingLeftToSweepIsNotSweptAgain(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("x"))
 	w.must(DropEvents(1, 1), Note(1))
 	if n := w.sweepFor(entity.RecoveryWindow.Of(&w.policy) + 30*24*time.Hour); n != 1 {
@@ -326,7 +326,7 @@ func TestALogWithNothingLeftToSweepIsNotSweptAgain(t *testing.T) {
 // Whose request ids come after a change that will be swept later still has them
 // dropped in time.
 func TestRequestIDsAreDroppedInTimeAlsoAfterAChange(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Note(1), Say("x"))
 	for _, cold := range []bool{false, true} {
 		if cold {
@@ -334,7 +334,7 @@ func TestRequestIDsAreDroppedInTimeAlsoAfterAChange(t *testing.T) {
 		}
 		w.step(w.call(ann, &DoRequest{CounterId: 1, RequestId: "r1", Acts: []*Act{Add("a")}}))
 		w.sweepFor(entity.RequestWindow.Of(&w.policy) + 10*time.Hour)
-		if n := w.rows(one, requestedTable); n != 0 {
+		if n := w.rows(one, requestTable); n != 0 {
 			t.Errorf("%d request ids are left after their window", n)
 		}
 	}
@@ -342,7 +342,7 @@ func TestRequestIDsAreDroppedInTimeAlsoAfterAChange(t *testing.T) {
 
 // A sweep that has too much to look at for one Step goes on at once.
 func TestALongLogIsSweptInBoundedStepsWithoutWaiting(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	entity.StepReads.Set(&w.policy, 2000)
 	entity.StepWrites.Set(&w.policy, 1000) // The least that a policy may say.
 	for range 60 {
@@ -364,37 +364,37 @@ func TestALongLogIsSweptInBoundedStepsWithoutWaiting(t *testing.T) {
 // TestNotAllEntitiesSweepAtOnce looks at when a thousand of them do that did the
 // same at the same time.
 func TestNotAllEntitiesSweepAtOnce(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	for i := range uint64(1000) {
 		w.step(w.call(ann, &DoRequest{CounterId: i + 1, RequestId: "r", Acts: []*Act{Say("x")}}))
 	}
-	perMinute, most := map[int64]int{}, 0
-	end := w.turn.Now.Add(entity.RecoveryWindow.Of(&w.policy))
+	perMinute, limit := map[int64]int{}, 0
+	end := w.env.Now.Add(entity.RecoveryWindow.Of(&w.policy))
 	for shard := range uint16(entity.Shards) {
 		_, err := entity.DueTimers(w.store.Rows(), shard, end, func(d entity.DueTimer) bool {
 			minute := d.At / time.Minute.Milliseconds()
 			perMinute[minute]++
-			most = max(most, perMinute[minute])
+			limit = max(limit, perMinute[minute])
 			return true
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	if len(perMinute) < 55 || most > 60 {
-		t.Errorf("a thousand entities sweep in %d minutes, at most %d in one", len(perMinute), most)
+	if len(perMinute) < 55 || limit > 60 {
+		t.Errorf("a thousand entities sweep in %d minutes, at most %d in one", len(perMinute), limit)
 	}
 }
 
 // sweepFor lets time pass, hour by hour, and the kernel's timers fire. It returns
 // how many did.
-func (w *world) sweepFor(d time.Duration) (fired int) {
+func (w *fixture) sweepFor(d time.Duration) (fired int) {
 	w.Helper()
-	for end := w.turn.Now.Add(d); w.turn.Now.Before(end); {
-		w.turn.Now = w.turn.Now.Add(time.Hour)
+	for end := w.env.Now.Add(d); w.env.Now.Before(end); {
+		w.env.Now = w.env.Now.Add(time.Hour)
 		for shard := range uint16(entity.Shards) {
 			var due []entity.DueTimer
-			_, err := entity.DueTimers(w.store.Rows(), shard, w.turn.Now, func(d entity.DueTimer) bool {
+			_, err := entity.DueTimers(w.store.Rows(), shard, w.env.Now, func(d entity.DueTimer) bool {
 				due = append(due, d)
 				return true
 			})
@@ -412,9 +412,9 @@ func (w *world) sweepFor(d time.Duration) (fired int) {
 }
 
 // dueAgain adds a timer that has fired to those that are due, if it is.
-func (w *world) dueAgain(fired entity.DueTimer, rest []entity.DueTimer) []entity.DueTimer {
+func (w *fixture) dueAgain(fired entity.DueTimer, rest []entity.DueTimer) []entity.DueTimer {
 	w.Helper()
-	_, err := entity.DueTimers(w.store.Rows(), fired.Ref.Shard(), w.turn.Now, func(d entity.DueTimer) bool {
+	_, err := entity.DueTimers(w.store.Rows(), fired.Ref.Shard(), w.env.Now, func(d entity.DueTimer) bool {
 		if d.Ref == fired.Ref && d.Name() == fired.Name() {
 			rest = append(rest, d)
 		}
@@ -428,7 +428,7 @@ func (w *world) dueAgain(fired entity.DueTimer, rest []entity.DueTimer) []entity
 
 // A change that is the last event stays; it goes when others have come after it.
 func TestAChangeThatWasTheLastEventIsSweptOnceItIsNot(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("x"), Note(1))
 	w.sweepFor(entity.RecoveryWindow.Of(&w.policy) + 3*time.Hour)
 	wantNumbers(t, "the log while it is the last event", w.must(Log()), 1, 2)
@@ -442,18 +442,18 @@ func TestAChangeThatWasTheLastEventIsSweptOnceItIsNot(t *testing.T) {
 
 // A Step that reads as much as it may does so whatever its memory knows.
 func TestASweepThatIsKnownToBeDueCostsAsMuchAsOneThatIsNot(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.must(Say("x"), Note(1))
 	for reads := range 30 {
 		warm := entity.NewMemory(one, w.open)
 		entity.StepReads.Set(&w.policy, 1000)
-		if out := warm.Step(w.reg, w.call(ann, &DoRequest{CounterId: 1, Acts: []*Act{Note(1)}}), w.turn); out.Err != nil {
+		if out := warm.Step(w.reg, w.call(ann, &DoRequest{CounterId: 1, Acts: []*Act{Note(1)}}), w.env); out.Err != nil {
 			t.Fatal(out.Err)
 		}
 		entity.StepReads.Set(&w.policy, reads)
 		again := w.call(ann, &DoRequest{CounterId: 1, Acts: []*Act{Note(1)}})
-		out := warm.Step(w.reg, again, w.turn)
-		cold := entity.NewMemory(one, w.open).Step(w.reg, again, w.turn)
+		out := warm.Step(w.reg, again, w.env)
+		cold := entity.NewMemory(one, w.open).Step(w.reg, again, w.env)
 		if (out.Err == nil) != (cold.Err == nil) {
 			t.Errorf("with %d reads a warm memory says %v, a cold one %v", reads, out.Err, cold.Err)
 		}

@@ -17,12 +17,12 @@ import (
 //
 // user is the user's own id. Traces reads at most 'most' rows. next is where the next page begins;
 // nil: this was the last one.
-func (v *View) RelatedEntities(user string, last []byte, most int) (places []Ref, next []byte) {
-	all := v.reg.leading()
+func (v *View) RelatedEntities(user string, last []byte, limit int) (places []Ref, next []byte) {
+	all := v.reg.linkTables()
 	prefix := refKey(nil, v.ref)
 	for i, t := range all {
 		lower := tableKey(slices.Clone(prefix), t.number)
-		end := after(lower)
+		end := prefixEnd(lower)
 		if from := slices.Concat(prefix, last); bytes.Compare(from, lower) >= 0 {
 			lower = append(from, 0)
 		}
@@ -31,47 +31,47 @@ func (v *View) RelatedEntities(user string, last []byte, most int) (places []Ref
 		}
 		v.rows.scan(lower, end, false, func(key []byte, s *slot) bool {
 			v.charge(1)
-			if most--; most < 0 {
+			if limit--; limit < 0 {
 				return false
 			}
 			next = slices.Clone(key[len(prefix):])
 			_, rest, _ := splitTable(key, len(prefix))
-			if to, ok := v.leadsTo(&t, user, rest, s); ok && !v.ledTo(all[:i], rest, t.part) && !slices.Contains(places, to) {
+			if to, ok := v.linkTarget(&t, user, rest, s); ok && !v.linkedEarlier(all[:i], rest, t.part) && !slices.Contains(places, to) {
 				places = append(places, to)
 			}
 			return true
 		})
-		if most < 0 {
+		if limit < 0 {
 			return places, next
 		}
 	}
 	return places, nil
 }
 
-// A leading is a table whose keys name other entities.
-type leading struct {
+// A linkTable is a table whose keys name other entities.
+type linkTable struct {
 	number uint32
 	key    []pb.Table_Part
 	part   pb.Table_Part // the one that names it
 	row    protoreflect.MessageType
 }
 
-// leading returns the tables of features whose keys name other entities, by number.
-func (r *Registry) leading() (all []leading) {
+// linkTables returns the tables of features whose keys name other entities, by number.
+func (r *Registry) linkTables() (all []linkTable) {
 	for _, number := range slices.Sorted(maps.Keys(r.tables)) {
 		key := tableOf(r.tables[number].Descriptor()).Key
 		i := slices.IndexFunc(key, func(p pb.Table_Part) bool {
 			return p == pb.Table_CONVERSATION || p == pb.Table_USER || p == pb.Table_ENTITY
 		})
 		if number >= firstFeatureTable && i >= 0 {
-			all = append(all, leading{number, key, key[i], r.tables[number]})
+			all = append(all, linkTable{number, key, key[i], r.tables[number]})
 		}
 	}
 	return all
 }
 
-// leadsTo returns the entity that a row leads to.
-func (v *View) leadsTo(t *leading, user string, key Key, s *slot) (to Ref, ok bool) {
+// linkTarget returns the entity that a row leads to.
+func (v *View) linkTarget(t *linkTable, user string, key Key, s *slot) (to Ref, ok bool) {
 	for _, p := range t.key {
 		n := partBytes(p, key)
 		if p != t.part {
@@ -95,10 +95,10 @@ func (v *View) leadsTo(t *leading, user string, key Key, s *slot) (to Ref, ok bo
 	return to, to.ID != 0 && to != v.ref && to.Tenant == v.ref.Tenant
 }
 
-// ledTo reports whether an earlier table has a row with the same key. Most conversations have rows
+// linkedEarlier reports whether an earlier table has a row with the same key. Most conversations have rows
 // in several tables.
-func (v *View) ledTo(earlier []leading, key Key, part pb.Table_Part) bool {
-	return slices.ContainsFunc(earlier, func(t leading) bool {
+func (v *View) linkedEarlier(earlier []linkTable, key Key, part pb.Table_Part) bool {
+	return slices.ContainsFunc(earlier, func(t linkTable) bool {
 		if len(t.key) != 1 || t.part != part {
 			return false
 		}
@@ -115,7 +115,7 @@ func textIn(t protoreflect.MessageType, val []byte, field protoreflect.Name) str
 		return ""
 	}
 	if err := row.Interface().(Message).UnmarshalVT(val); err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	return row.Get(f).String()
 }

@@ -26,68 +26,68 @@ type Tx struct {
 	touched  []uint32         // tables that this Step wrote
 	derived  []any            // the Derived values that this Step has been charged for
 
-	cuts []cut // ranges that this Step deletes; they are written first
+	rangeDeletes []rangeDelete // ranges that this Step deletes; they are written first
 
-	events   []*Event
-	logged   []loggedRow // event rows to write, in order
-	signals  []*Event
-	quotas   []Quota
-	tells    []*Tell
-	index    []Write     // to the index of timers, and to dead letters
-	unsigned bool        // the current event has no author
-	leaving  uint64      // the user for whom the current event is the last one; 0: nobody
-	dropped  uint64      // the last event that this Step has deleted
-	wake     int64       // the earliest time of a timer that this Step has set, in Unix milliseconds; 0: none
-	gone     []seqs      // events that this Step has rewritten or deleted
-	saved    []requested // the answers to requests that these events had
-	swept    []SweepCount
-	err      *Error  // of the first After hook that refused
-	told     bool    // the command is a tell
-	emptied  bool    // this Step has deleted all rows of the entity
-	answers  Answers // to the questions of earlier runs of this Step
+	events    []*Event
+	logged    []eventRow // event rows to write, in order
+	signals   []*Event
+	quotas    []Quota
+	tells     []*Tell
+	index     []Write         // to the index of timers, and to dead letters
+	anonymous bool            // the current event has no author
+	lastFor   uint64          // the user for whom the current event is the last one; 0: nobody
+	dropped   uint64          // the last event that this Step has deleted
+	nextTimer int64           // the earliest time of a timer that this Step has set, in Unix milliseconds; 0: none
+	removed   []seqRange      // events that this Step has rewritten or deleted
+	saved     []requestRecord // the answers to requests that these events had
+	swept     []SweepCount
+	err       *Error  // of the first After hook that refused
+	isTell    bool    // the command is a tell
+	emptied   bool    // this Step has deleted all rows of the entity
+	answers   Answers // to the questions of earlier runs of this Step
 
 	// The first elements of logged and derived: most Steps emit one event.
-	firstLogged  [1]loggedRow
+	firstLogged  [1]eventRow
 	firstDerived [2]any
 }
 
-// A loggedRow is the row of an event.
-type loggedRow struct {
-	seq     uint64
-	val     []byte
-	stamped bool   // its stamp is set when it is committed
-	first   []byte // the row that was emitted, if it was rewritten before it was durable
-	version uint64 // of the Step that wrote it; 0: the current one, or it is durable
+// A eventRow is the row of an event.
+type eventRow struct {
+	seq         uint64
+	val         []byte
+	hasRevision bool   // its stamp is set when it is committed
+	first       []byte // the row that was emitted, if it was rewritten before it was durable
+	version     uint64 // of the Step that wrote it; 0: the current one, or it is durable
 }
 
-// stamp returns the stamp, or 0 if it is not committed yet.
-func (l *loggedRow) stamp() uint64 {
-	if l.stamped {
+// revision returns the stamp, or 0 if it is not committed yet.
+func (l *eventRow) revision() uint64 {
+	if l.hasRevision {
 		return 0
 	}
-	return getStamp(l.val)
+	return getRevision(l.val)
 }
 
-// spareTxs has empty ones. A Tx was more than a quarter of the garbage of a message, and a used one is still in the processor's cache.
-var spareTxs = sync.Pool{New: func() any { return new(Tx) }}
+// txPool has empty ones. A Tx was more than a quarter of the garbage of a message, and a used one is still in the processor's cache.
+var txPool = sync.Pool{New: func() any { return new(Tx) }}
 
 // end gives the Tx to a later Step. One that has failed is left to the garbage collector.
 func (tx *Tx) end() {
 	tx.memory.scratch = tx.scratch
 	*tx = Tx{}
-	spareTxs.Put(tx)
+	txPool.Put(tx)
 }
 
-func (m *Memory) begin(r *Registry, c *Call, turn Env) *Tx {
-	tx := spareTxs.Get().(*Tx)
+func (m *Memory) begin(r *Registry, c *Call, env Env) *Tx {
+	tx := txPool.Get().(*Tx)
 	tx.memory, tx.head = m, m.head
 	tx.View = View{
-		ref: m.ref, caller: c.Caller, now: turn.Now, policy: turn.Policy, reg: r,
-		tx: tx, budget: StepReads.Of(turn.Policy), scratch: m.scratch,
+		ref: m.ref, caller: c.Caller, now: env.Now, policy: env.Policy, reg: r,
+		tx: tx, budget: StepReads.Of(env.Policy), scratch: m.scratch,
 	}
 	tx.rows = tx
 	tx.logged, tx.derived = tx.firstLogged[:0], tx.firstDerived[:0]
-	tx.answers, tx.ahead, tx.restored, tx.lags = turn.Answers, turn.SystemTime.Sub(turn.Now), turn.RestoredAt, turn.Lags
+	tx.answers, tx.ahead, tx.restored, tx.lags = env.Answers, env.SystemTime.Sub(env.Now), env.RestoredAt, env.Lags
 	return tx
 }
 
@@ -96,7 +96,7 @@ func (tx *Tx) get(key []byte) *slot {
 	if s, ok := tx.local[string(key)]; ok {
 		return s
 	}
-	if inCuts(tx.cuts, key) {
+	if inRangeDeletes(tx.rangeDeletes, key) {
 		return &slot{}
 	}
 	return tx.memory.get(key)
@@ -110,7 +110,7 @@ func (tx *Tx) scan(lower, upper []byte, reverse bool, yield func([]byte, *slot) 
 			over[k] = s
 		}
 	}
-	tx.memory.scanUnder(lower, upper, reverse, over, tx.cuts, yield)
+	tx.memory.scanOverlay(lower, upper, reverse, over, tx.rangeDeletes, yield)
 }
 
 func (tx *Tx) put(table uint32, key []byte, s *slot) {
@@ -140,8 +140,8 @@ func (tx *Tx) touch(table uint32) {
 
 // chargeWrite counts one more write against the policy.
 func (tx *Tx) chargeWrite() {
-	if len(tx.order)+len(tx.cuts)+len(tx.index) >= StepWrites.Of(tx.policy) {
-		panic(tooMuch{"rows written"})
+	if len(tx.order)+len(tx.rangeDeletes)+len(tx.index) >= StepWrites.Of(tx.policy) {
+		panic(limitExceeded{"rows written"})
 	}
 }
 
@@ -160,12 +160,12 @@ func (tx *Tx) Emit(body Message) uint64 {
 		tx.head.Message = seq
 	}
 	e := tx.newEvent(t, body)
-	e.Seq, e.LastFor = seq, tx.leaving
+	e.Seq, e.LastFor = seq, tx.lastFor
 	e.header = header{class: t.Class, number: t.Number, ordinal: tx.head.Ordinal, prev: prev, at: e.At, by: e.header.by}
 	tx.events = append(tx.events, e)
-	tx.logged = append(tx.logged, loggedRow{seq: seq, val: encodeEvent(seq, &e.header, t, body), stamped: true})
+	tx.logged = append(tx.logged, eventRow{seq: seq, val: encodeEvent(seq, &e.header, t, body), hasRevision: true})
 	if len(tx.logged) > StepWrites.Of(tx.policy) {
-		panic(tooMuch{"events"})
+		panic(limitExceeded{"events"})
 	}
 	tx.runAfter(t, body)
 	return seq
@@ -213,17 +213,17 @@ func (tx *Tx) SignalSubscribers(body Message) {
 
 // EmitAnonymous is Emit for an event without an author.
 func (tx *Tx) EmitAnonymous(body Message) uint64 {
-	tx.unsigned = true
+	tx.anonymous = true
 	seq := tx.Emit(body)
-	tx.unsigned = false
+	tx.anonymous = false
 	return seq
 }
 
 // EmitLast is Emit for the last event that a user, or Everybody, receives of this log.
 func (tx *Tx) EmitLast(body Message, user uint64) uint64 {
-	tx.leaving = user
+	tx.lastFor = user
 	seq := tx.Emit(body)
-	tx.leaving = 0
+	tx.lastFor = 0
 	return seq
 }
 
@@ -231,12 +231,12 @@ func (tx *Tx) EmitLast(body Message, user uint64) uint64 {
 func (tx *Tx) newEvent(t *EventType, body Message) *Event {
 	rules := tx.reg.kinds[tx.ref.Kind]
 	e := &Event{Ref: tx.ref, At: tx.now.UnixMilli(), Type: t, Body: body, Audience: rules.Audience(tx)}
-	veil := RedactNone
+	redaction := RedactNone
 	if rules.Redaction != nil {
-		veil = rules.Redaction(tx, body)
+		redaction = rules.Redaction(tx, body)
 	}
-	e.Stubbed = veil == RedactToStub
-	if by := rules.Author(tx, tx.caller); by != 0 && !tx.unsigned && veil != RedactAuthor {
+	e.Stubbed = redaction == RedactToStub
+	if by := rules.Author(tx, tx.caller); by != 0 && !tx.anonymous && redaction != RedactAuthor {
 		e.By, e.header.by = tx.caller.User, by
 	}
 	return e
@@ -251,38 +251,38 @@ func (tx *Tx) Rewrite(seq uint64, body Message) {
 	}
 	h, _, err := parseEvent(seq, old.val)
 	if err != nil {
-		panic(fault{fmt.Errorf("event %d of %s: %w", seq, tx.ref, err)})
+		panic(storageFault{fmt.Errorf("event %d of %s: %w", seq, tx.ref, err)})
 	}
 	t := tx.reg.events.of(body)
 	if t.Number != h.number {
 		panic(fmt.Sprintf("entity: Rewrite of event %d by a %s", seq, t.Name))
 	}
 	val := encodeEvent(seq, &h, t, body)
-	PutRevision(val, old.stamp())
+	PutRevision(val, old.revision())
 	if tx.Mutant(mutant.RevokedBodyStays) {
 		return
 	}
-	tx.gone = append(tx.gone, seqs{seq, seq})
-	tx.saveAnswer(old)
-	row := loggedRow{seq: seq, val: val, stamped: old.stamped}
-	if row.first = old.first; row.stamped && row.first == nil {
+	tx.removed = append(tx.removed, seqRange{seq, seq})
+	tx.saveInlineReply(old)
+	row := eventRow{seq: seq, val: val, hasRevision: old.hasRevision}
+	if row.first = old.first; row.hasRevision && row.first == nil {
 		row.first = old.val
 	}
 	tx.logged = append(tx.logged, row)
 	if len(tx.logged) > StepWrites.Of(tx.policy) {
-		panic(tooMuch{"events"})
+		panic(limitExceeded{"events"})
 	}
 }
 
 // row returns the row of an event, with the writes of this Step. If there is none, val is nil.
-func (tx *Tx) row(seq uint64) loggedRow {
+func (tx *Tx) row(seq uint64) eventRow {
 	for i := len(tx.logged) - 1; i >= 0; i-- {
 		if tx.logged[i].seq == seq {
 			return tx.logged[i]
 		}
 	}
-	if len(tx.cuts) > 0 && inCuts(tx.cuts, logKey(nil, tx.ref, seq)) {
-		return loggedRow{seq: seq}
+	if len(tx.rangeDeletes) > 0 && inRangeDeletes(tx.rangeDeletes, logKey(nil, tx.ref, seq)) {
+		return eventRow{seq: seq}
 	}
 	return tx.memory.row(seq)
 }
@@ -296,7 +296,7 @@ func (tx *Tx) Event(seq uint64) *Event {
 	}
 	e, err := tx.reg.decodeEvent(&tx.View, &row)
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	return e
 }
@@ -315,7 +315,7 @@ func encodeEvent(seq uint64, h *header, t *EventType, body Message) []byte {
 	}
 	val, err := appendEvent(make([]byte, 0, maxHeaderBytes+body.SizeVT()), seq, h, body)
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
 	return val
 }

@@ -57,16 +57,16 @@ const progressRows = 100_000
 //
 // It calls report for each problem, and progress, if not nil, from time to time.
 func (r *Registry) Verify(rows Reader, report func(Problem), progress func(VerifyStats)) (VerifyStats, error) {
-	w := walk{reg: r, rows: rows, report: report, erased: map[Ref]bool{}}
+	w := verifier{reg: r, rows: rows, report: report, erased: map[Ref]bool{}}
 	pol, _ := policy.Profile("dev") // Policies are not in the store, and checks do not need them.
 	w.policy = &pol
 	if err := w.readNode(); err != nil {
-		return w.seen, err
+		return w.stats, err
 	}
 	err := rows.Scan(nil, nil, false, func(key, val []byte) bool {
 		w.row(key, val)
-		if w.seen.Rows%progressRows == 0 && progress != nil {
-			progress(w.seen)
+		if w.stats.Rows%progressRows == 0 && progress != nil {
+			progress(w.stats)
 		}
 		return w.err == nil
 	})
@@ -74,36 +74,36 @@ func (r *Registry) Verify(rows Reader, report func(Problem), progress func(Verif
 		err = w.err
 	}
 	if err != nil {
-		return w.seen, err
+		return w.stats, err
 	}
 	w.leave()
-	return w.seen, nil
+	return w.stats, nil
 }
 
-// A walk is the state of one Verify.
-type walk struct {
+// A verifier is the state of one Verify.
+type verifier struct {
 	reg    *Registry
 	rows   Reader
 	report func(Problem)
-	seen   VerifyStats
+	stats  VerifyStats
 	err    error // reading failed
 
-	tenants map[Tenant]string
-	stamp   uint64 // of the last commit
-	policy  *policy.Policy
+	tenants  map[Tenant]string
+	revision uint64 // of the last commit
+	policy   *policy.Policy
 
 	erased map[Ref]bool // whether a user was erased
 
 	ref   Ref    // the entity whose rows are being read; zero: none
 	shard uint16 // of the current row
 	log   logCheck
-	named *View // of the entity; remembers the names of its members; nil: not needed yet
+	names *View // of the entity; remembers the names of its members; nil: not needed yet
 }
 
 // tablesOf returns the type of the rows of every table, by number.
 func tablesOf(types *protoregistry.Types) map[uint32]protoreflect.MessageType {
 	tables := map[uint32]protoreflect.MessageType{}
-	for _, d := range declaring(types, func(d protoreflect.MessageDescriptor) bool { return tableOf(d) != nil }) {
+	for _, d := range findMessages(types, func(d protoreflect.MessageDescriptor) bool { return tableOf(d) != nil }) {
 		if t, err := types.FindMessageByName(d.FullName()); err == nil {
 			tables[tableOf(d).Number] = t
 		}
@@ -111,14 +111,14 @@ func tablesOf(types *protoregistry.Types) map[uint32]protoreflect.MessageType {
 	return tables
 }
 
-func (w *walk) problem(format string, args ...any) {
-	w.seen.Problems++
+func (w *verifier) problem(format string, args ...any) {
+	w.stats.Problems++
 	w.report(Problem{w.ref, fmt.Sprintf(format, args...)})
 }
 
 // readNode reads the node's own rows, with which the others are compared.
-func (w *walk) readNode() error {
-	stamp, _, err := ReadRevision(w.rows)
+func (w *verifier) readNode() error {
+	revision, _, err := ReadRevision(w.rows)
 	if err != nil {
 		return fmt.Errorf("read the last commit: %w", err)
 	}
@@ -126,7 +126,7 @@ func (w *walk) readNode() error {
 	if err != nil {
 		return fmt.Errorf("read the tenants: %w", err)
 	}
-	w.stamp, w.tenants = stamp, map[Tenant]string{}
+	w.revision, w.tenants = revision, map[Tenant]string{}
 	for name, t := range known {
 		if other, taken := w.tenants[t]; taken || t == 0 {
 			w.problem("tenant %s has the number %d, which is invalid or also that of %q", name, t, other)
@@ -136,19 +136,19 @@ func (w *walk) readNode() error {
 	return nil
 }
 
-// ownBytes is the position of the table's number in the key of a row that belongs to a shard
+// systemPrefixBytes is the position of the table's number in the key of a row that belongs to a shard
 // or to the node. It comes after the shard, and the tenant and the kind, which are 0.
-const ownBytes = 7
+const systemPrefixBytes = 7
 
-// entityBytes is that position in the key of a row of an entity, after refKey.
-const entityBytes = 15
+// entityPrefixBytes is that position in the key of a row of an entity, after refKey.
+const entityPrefixBytes = 15
 
 // tableAt returns the position of the table's number in a key.
 func tableAt(key []byte) int {
-	if len(key) > ownBytes && binary.BigEndian.Uint32(key[2:]) == 0 && key[6] == 0 {
-		return ownBytes
+	if len(key) > systemPrefixBytes && binary.BigEndian.Uint32(key[2:]) == 0 && key[6] == 0 {
+		return systemPrefixBytes
 	}
-	return entityBytes
+	return entityPrefixBytes
 }
 
 // Tables returns the names of all tables.
@@ -170,28 +170,28 @@ func (r *Registry) TableOf(key []byte) (string, error) {
 }
 
 // row verifies one row.
-func (w *walk) row(key, val []byte) {
-	w.seen.Rows++
+func (w *verifier) row(key, val []byte) {
+	w.stats.Rows++
 	at := tableAt(key)
 	table, rest, ok := splitTable(key, at)
 	if !ok {
-		w.seen.Problems++
+		w.stats.Problems++
 		w.report(Problem{Text: fmt.Sprintf("the key %x is invalid", key)})
 		return
 	}
 	shard := binary.BigEndian.Uint16(key)
-	if at == ownBytes {
+	if at == systemPrefixBytes {
 		w.enter(Ref{}, shard)
-		w.ownRow(shard, table, rest, val)
+		w.checkSystemRow(shard, table, rest, val)
 		return
 	}
 	w.enter(RefOfKey(key), shard)
-	w.entityRow(table, rest, val)
+	w.checkEntityRow(table, rest, val)
 }
 
 // RefOfKey returns the entity of a key, or zero if it belongs to none.
 func RefOfKey(key []byte) Ref {
-	if len(key) < entityBytes {
+	if len(key) < entityPrefixBytes {
 		return Ref{}
 	}
 	return Ref{
@@ -216,7 +216,7 @@ func splitTable(key []byte, at int) (table uint32, rest Key, ok bool) {
 }
 
 // enter is called for each row, and begins a new entity if the row belongs to another one.
-func (w *walk) enter(ref Ref, shard uint16) {
+func (w *verifier) enter(ref Ref, shard uint16) {
 	if ref == w.ref && shard == w.shard {
 		return
 	}
@@ -225,7 +225,7 @@ func (w *walk) enter(ref Ref, shard uint16) {
 	if ref == (Ref{}) {
 		return
 	}
-	w.seen.Entities++
+	w.stats.Entities++
 	if _, known := w.tenants[ref.Tenant]; !known {
 		w.problem("its tenant has no name")
 	}
@@ -235,11 +235,11 @@ func (w *walk) enter(ref Ref, shard uint16) {
 	if shard != ref.Shard() {
 		w.problem("its rows are in shard %d, where they are never found; they belong in shard %d", shard, ref.Shard())
 	}
-	w.log, w.named = w.beginLog(ref), nil
+	w.log, w.names = w.beginLog(ref), nil
 }
 
 // leave runs the checks of an entity after all of its rows were read.
-func (w *walk) leave() {
+func (w *verifier) leave() {
 	ref := w.ref
 	if ref == (Ref{}) {
 		return
@@ -252,11 +252,11 @@ func (w *walk) leave() {
 }
 
 // run runs a check. If the check meets a damaged row, it ends there.
-func (w *walk) run(c featureCheck) {
+func (w *verifier) run(c featureCheck) {
 	defer func() {
 		switch p := recover().(type) {
 		case nil:
-		case fault:
+		case storageFault:
 			w.problem("the check of %s ended early: %v", c.feature, p.error)
 		default:
 			w.problem("the check of %s ended early: %v", c.feature, p)
@@ -266,14 +266,14 @@ func (w *walk) run(c featureCheck) {
 }
 
 // view returns a View of an entity without limits.
-func (w *walk) view(ref Ref) *View {
+func (w *verifier) view(ref Ref) *View {
 	v := w.reg.query(w.rows, ref, Caller{Tenant: ref.Tenant}, w.policy)
 	v.budget = math.MaxInt
 	return v
 }
 
-// entityRow verifies a row of an entity.
-func (w *walk) entityRow(table uint32, key Key, val []byte) {
+// checkEntityRow verifies a row of an entity.
+func (w *verifier) checkEntityRow(table uint32, key Key, val []byte) {
 	if table == logTable {
 		w.log.event(w, key, val)
 		return
@@ -281,30 +281,30 @@ func (w *walk) entityRow(table uint32, key Key, val []byte) {
 	row := w.decode(table, key, val)
 	switch row := row.(type) {
 	case *pb.Heard:
-		w.heard(key, row)
+		w.checkInbox(key, row)
 	case *pb.Timer:
-		w.seen.Timers++
-		w.timer(key, row)
+		w.stats.Timers++
+		w.checkTimer(key, row)
 	case *pb.Requested:
-		w.requested(key, row)
+		w.checkRequestList(key, row)
 	}
 }
 
-// requested verifies a list of requests: it must contain each request whose result is in an
+// checkRequestList verifies a list of requests: it must contain each request whose result is in an
 // event of its stretch.
-func (w *walk) requested(key Key, row *pb.Requested) {
+func (w *verifier) checkRequestList(key Key, row *pb.Requested) {
 	_, rest := key.TakeU32()
 	user, rest := rest.TakeU64()
 	if user != 0 {
 		return
 	}
-	stretch, _ := rest.TakeU64()
+	segment, _ := rest.TakeU64()
 	known := map[uint64]bool{}
-	for list := row.Listed; len(list) >= listedBytes; list = list[listedBytes:] {
+	for list := row.Listed; len(list) >= listEntryBytes; list = list[listEntryBytes:] {
 		known[pack(binary.LittleEndian.Uint32(list), uint64(list[4]))] = true
 	}
-	w.view(w.ref).eventRows(max(1, stretch*stretchEvents), (stretch+1)*stretchEvents-1, false, func(event loggedRow) bool {
-		if a, ok := answerOf(event.val); ok && !known[pack(uint32(a.word), event.seq%stretchEvents)] {
+	w.view(w.ref).eventRows(max(1, segment*segmentEvents), (segment+1)*segmentEvents-1, false, func(event eventRow) bool {
+		if a, ok := parseInlineReply(event.val); ok && !known[pack(uint32(a.fingerprint), event.seq%segmentEvents)] {
 			w.problem("event %d has the result of a request that is missing in the list of its stretch", event.seq)
 		}
 		return true
@@ -312,7 +312,7 @@ func (w *walk) requested(key Key, row *pb.Requested) {
 }
 
 // decode decodes a row of any table except the log. It returns nil after reporting a problem.
-func (w *walk) decode(table uint32, key Key, val []byte) proto.Message {
+func (w *verifier) decode(table uint32, key Key, val []byte) proto.Message {
 	t, known := w.reg.tables[table]
 	if !known {
 		w.problem("it has a row of the table %#x, which this program does not know", table)
@@ -323,21 +323,21 @@ func (w *walk) decode(table uint32, key Key, val []byte) proto.Message {
 		w.problem("a row of the table %s has an invalid key: %v", d.Name(), err)
 		return nil
 	}
-	w.declared(d, key)
+	w.checkSchema(d, key)
 	m := t.New().Interface()
 	if err := m.(Message).UnmarshalVT(val); err != nil {
 		w.problem("%s cannot be decoded: %v", rowName(d, key), err)
 		return nil
 	}
-	w.forgotten(d, key, m)
-	if tableOf(d).Stamped && len(val) > stampAt+8 && getStamp(val) > w.stamp {
-		w.problem("%s has the stamp %d, and the last commit %d", rowName(d, key), getStamp(val), w.stamp)
+	w.checkErased(d, key, m)
+	if tableOf(d).Stamped && len(val) > revisionOffset+8 && getRevision(val) > w.revision {
+		w.problem("%s has the stamp %d, and the last commit %d", rowName(d, key), getRevision(val), w.revision)
 	}
 	return m
 }
 
-// declared verifies that a row agrees with the declaration of its table.
-func (w *walk) declared(d protoreflect.MessageDescriptor, key Key) {
+// checkSchema verifies that a row agrees with the declaration of its table.
+func (w *verifier) checkSchema(d protoreflect.MessageDescriptor, key Key) {
 	switch t := tableOf(d); {
 	case w.ref == Ref{}:
 	case t.Life == pb.Table_WITH_MESSAGE && seqIn(t, key) > w.log.lastSeq:
@@ -347,26 +347,26 @@ func (w *walk) declared(d protoreflect.MessageDescriptor, key Key) {
 	}
 }
 
-// ownRow verifies a row that belongs to a shard or to the node.
-func (w *walk) ownRow(shard uint16, table uint32, key Key, val []byte) {
-	if table >= firstFeatureTable && table != inspections.num {
+// checkSystemRow verifies a row that belongs to a shard or to the node.
+func (w *verifier) checkSystemRow(shard uint16, table uint32, key Key, val []byte) {
+	if table >= firstFeatureTable && table != auditLog.num {
 		w.problem("shard %d has a row of the table %#x outside of every entity", shard, table)
 		return
 	}
 	switch row := w.decode(table, key, val).(type) {
 	case *pb.Outbox:
-		w.seen.Tells++
-		w.tell(shard, key, row, true)
+		w.stats.Tells++
+		w.checkTell(shard, key, row, true)
 	case *pb.DeadLetter:
-		w.seen.DeadLetters++
-		w.tell(shard, key, row.Tell, false)
+		w.stats.DeadLetters++
+		w.checkTell(shard, key, row.Tell, false)
 	case *pb.Due:
-		w.due(shard, key)
+		w.checkTimerIndex(shard, key)
 	}
 }
 
-// due verifies a row in the index of timers.
-func (w *walk) due(shard uint16, key Key) {
+// checkTimerIndex verifies a row in the index of timers.
+func (w *verifier) checkTimerIndex(shard uint16, key Key) {
 	d := dueOf(key)
 	var row pb.Timer
 	val, ok, err := w.rows.Get(d.name.AppendTo(rowKey(nil, d.Ref, timers.num, nil)))
@@ -376,15 +376,15 @@ func (w *walk) due(shard uint16, key Key) {
 	case d.Ref.Shard() != shard:
 		w.problem("a timer of %s is in shard %d, where it is never found", d.Ref, shard)
 	case !ok || row.UnmarshalVT(val) == nil && row.At != d.At:
-		w.problem("the index of shard %d has a timer of %s (%s) that does not exist", shard, d.Ref, command(d))
+		w.problem("the index of shard %d has a timer of %s (%s) that does not exist", shard, d.Ref, timerLabel(d))
 	}
 }
 
-// command names what a timer runs.
-func command(d DueTimer) string { return cmp.Or(d.Method(), "a sweep") }
+// timerLabel names what a timer runs.
+func timerLabel(d DueTimer) string { return cmp.Or(d.Method(), "a sweep") }
 
-// timer verifies a timer. One that is missing in the index never runs.
-func (w *walk) timer(key Key, row *pb.Timer) {
+// checkTimer verifies a timer. One that is missing in the index never runs.
+func (w *verifier) checkTimer(key Key, row *pb.Timer) {
 	name, _ := pb.TimerKey{}.TakeFrom(key)
 	d := DueTimer{w.ref, row.At, name}
 	_, ok, err := w.rows.Get(d.indexKey())
@@ -392,7 +392,7 @@ func (w *walk) timer(key Key, row *pb.Timer) {
 	case err != nil:
 		w.err = err
 	case !ok:
-		w.problem("its timer for %s is missing in the index", command(d))
+		w.problem("its timer for %s is missing in the index", timerLabel(d))
 	case d.Method() != "" && timerCall(w.reg, &d, row) == nil:
 		w.problem("its timer is for the method %q, which this program does not know, or its request cannot be decoded", d.Method())
 	}
@@ -401,15 +401,15 @@ func (w *walk) timer(key Key, row *pb.Timer) {
 // firstFeatureTable is the first table that is not the kernel's.
 const firstFeatureTable = 0x10
 
-// tell verifies a tell in the outbox, or a dead letter. This program must be able to deliver
+// checkTell verifies a tell in the outbox, or a dead letter. This program must be able to deliver
 // those in the outbox.
-func (w *walk) tell(shard uint16, key Key, row *pb.Outbox, pending bool) {
+func (w *verifier) checkTell(shard uint16, key Key, row *pb.Outbox, pending bool) {
 	if row == nil {
 		w.problem("shard %d has a dead letter without a tell", shard)
 		return
 	}
 	t := w.reg.tellOf(key, row)
-	sent := w.sent(t.From)
+	sent := w.lastSent(t.From)
 	if head, _, err := readHead(w.rows, t.From); t.Call.To.IsExternal() && err == nil {
 		sent = head.Seq // It is an event for a follower.
 	}
@@ -425,8 +425,8 @@ func (w *walk) tell(shard uint16, key Key, row *pb.Outbox, pending bool) {
 	}
 }
 
-// sent returns the number of the last tell that an entity has sent.
-func (w *walk) sent(from Ref) uint64 {
+// lastSent returns the number of the last tell that an entity has sent.
+func (w *verifier) lastSent(from Ref) uint64 {
 	val, ok, err := w.rows.Get(rowKey(nil, from, outboxHead.num, nil))
 	if err != nil {
 		w.err = err
@@ -439,16 +439,16 @@ func (w *walk) sent(from Ref) uint64 {
 	return row.Number
 }
 
-// heard verifies the number of the last tell that was received from an entity. If it is too
+// checkInbox verifies the number of the last tell that was received from an entity. If it is too
 // high, the next tells would be ignored.
-func (w *walk) heard(key Key, row *pb.Heard) {
+func (w *verifier) checkInbox(key Key, row *pb.Heard) {
 	k, _ := pb.HeardKey{}.TakeFrom(key)
 	from := refOf(k.From)
 	if len(k.Again) != 0 && len(k.Again) != 8 {
 		w.problem("it has received a tell from %s, and the key %x of that row is invalid", from, []byte(key))
 		return
 	}
-	if sent := w.sent(from); row.Number == 0 || row.Number > sent {
+	if sent := w.lastSent(from); row.Number == 0 || row.Number > sent {
 		w.problem("it has received tell %d from %s, which has only sent %d", row.Number, from, sent)
 	}
 }
@@ -457,7 +457,7 @@ func (w *walk) heard(key Key, row *pb.Heard) {
 // and no timer is due: the features delete them in pages.
 func (r *Registry) OrphanedRows(rows Reader, except ...string) (found []Problem, err error) {
 	pol, _ := policy.Profile("dev")
-	w := walk{reg: r, rows: rows, policy: &pol}
+	w := verifier{reg: r, rows: rows, policy: &pol}
 	err = rows.Scan(nil, nil, false, func(key, _ []byte) bool {
 		number, rest, _ := splitTable(key, tableAt(key))
 		row, known := r.tables[number]

@@ -8,32 +8,32 @@ import (
 
 // A logCheck is the state of Verify in the log of one entity.
 type logCheck struct {
-	floor   uint64 // no event is missing from this seq on
-	past    uint64 // up to this seq, events may have times in the future
-	born    bool   // there is an Origin
-	stamp   uint64 // of the Origin or of the last event
-	started bool   // there was an event that could be decoded
-	last    header // of the last event
-	lastSeq uint64
-	message uint64 // seq of the last history event; 0: none
+	floor     uint64 // no event is missing from this seq on
+	past      uint64 // up to this seq, events may have times in the future
+	hasOrigin bool   // there is an Origin
+	revision  uint64 // of the Origin or of the last event
+	started   bool   // there was an event that could be decoded
+	last      header // of the last event
+	lastSeq   uint64
+	message   uint64 // seq of the last history event; 0: none
 }
 
 // beginLog reads the rows with which the log is compared.
-func (w *walk) beginLog(ref Ref) logCheck {
+func (w *verifier) beginLog(ref Ref) logCheck {
 	l := logCheck{floor: 1}
 	var floor pb.Floor
 	if w.read(ref, floors.num, &floor) {
 		l.floor = max(1, floor.Seq)
 	}
 	var past pb.Past
-	if w.read(ref, pasts.num, &past) {
+	if w.read(ref, clockCorrections.num, &past) {
 		l.past = past.Through
 	}
 	var origin pb.Origin
-	if l.born = w.read(ref, origins.num, &origin); l.born {
-		l.stamp = origin.Stamp
-		if origin.Stamp > w.stamp {
-			w.problem("its log began with commit %d, and the last commit was %d", origin.Stamp, w.stamp)
+	if l.hasOrigin = w.read(ref, origins.num, &origin); l.hasOrigin {
+		l.revision = origin.Stamp
+		if origin.Stamp > w.revision {
+			w.problem("its log began with commit %d, and the last commit was %d", origin.Stamp, w.revision)
 		}
 	}
 	return l
@@ -41,7 +41,7 @@ func (w *walk) beginLog(ref Ref) logCheck {
 
 // read reads the row of a table with one row. If it cannot be decoded, that is reported when
 // the walk gets there.
-func (w *walk) read(ref Ref, table uint32, row Message) bool {
+func (w *verifier) read(ref Ref, table uint32, row Message) bool {
 	val, ok, err := w.rows.Get(rowKey(nil, ref, table, nil))
 	if err != nil {
 		w.err = err
@@ -50,8 +50,8 @@ func (w *walk) read(ref Ref, table uint32, row Message) bool {
 }
 
 // event checks the next event.
-func (l *logCheck) event(w *walk, key Key, val []byte) {
-	w.seen.Events++
+func (l *logCheck) event(w *verifier, key Key, val []byte) {
+	w.stats.Events++
 	if len(key) != 8 {
 		w.problem("the key %x is of no event", []byte(key))
 		return
@@ -65,8 +65,8 @@ func (l *logCheck) event(w *walk, key Key, val []byte) {
 		return
 	}
 	l.body(w, seq, h, body)
-	l.place(w, seq, h)
-	l.stamps(w, seq, getStamp(val))
+	l.checkOrder(w, seq, h)
+	l.checkRevision(w, seq, getRevision(val))
 	l.last, l.lastSeq, l.started = h, seq, true
 	l.message = h.prev
 	if h.class == pb.Class_HISTORY {
@@ -75,7 +75,7 @@ func (l *logCheck) event(w *walk, key Key, val []byte) {
 }
 
 // body checks the body of an event.
-func (l *logCheck) body(w *walk, seq uint64, h header, body []byte) {
+func (l *logCheck) body(w *verifier, seq uint64, h header, body []byte) {
 	t := w.reg.events.byNumber[h.number]
 	switch {
 	case t == nil:
@@ -87,9 +87,9 @@ func (l *logCheck) body(w *walk, seq uint64, h header, body []byte) {
 	}
 }
 
-// place compares an event with the one before it: seqs have no gaps from the floor on,
+// checkOrder compares an event with the one before it: seqs have no gaps from the floor on,
 // ordinals count the messages, and prev is the seq of the last message.
-func (l *logCheck) place(w *walk, seq uint64, h header) {
+func (l *logCheck) checkOrder(w *verifier, seq uint64, h header) {
 	if missing := max(l.lastSeq+1, l.floor); seq > missing {
 		w.problem("events %d to %d are missing", missing, seq-1)
 	}
@@ -112,24 +112,24 @@ func (l *logCheck) place(w *walk, seq uint64, h header) {
 	}
 }
 
-// stamps checks that the stamp of an event is not lower than those before it, and not higher
+// checkRevision checks that the stamp of an event is not lower than those before it, and not higher
 // than that of the last commit.
-func (l *logCheck) stamps(w *walk, seq, stamp uint64) {
+func (l *logCheck) checkRevision(w *verifier, seq, revision uint64) {
 	switch {
-	case stamp == 0:
+	case revision == 0:
 		w.problem("event %d has no stamp", seq)
-	case stamp > w.stamp:
-		w.problem("event %d has the stamp %d, and the last commit %d", seq, stamp, w.stamp)
-	case stamp < l.stamp:
-		w.problem("event %d has the stamp %d, which is lower than %d before it", seq, stamp, l.stamp)
+	case revision > w.revision:
+		w.problem("event %d has the stamp %d, and the last commit %d", seq, revision, w.revision)
+	case revision < l.revision:
+		w.problem("event %d has the stamp %d, which is lower than %d before it", seq, revision, l.revision)
 	default:
-		l.stamp = stamp
+		l.revision = revision
 	}
 }
 
 // end is called after the last row of the entity.
-func (l *logCheck) end(w *walk) {
-	if l.lastSeq != 0 && !l.born {
+func (l *logCheck) end(w *verifier) {
+	if l.lastSeq != 0 && !l.hasOrigin {
 		w.problem("its log has events and no beginning, so its epoch is not known")
 	}
 }

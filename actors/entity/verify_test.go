@@ -28,24 +28,24 @@ func recount(v *entity.View, report func(sentence string)) {
 // inspected is a world whose store a node has served: it has a stamp and the
 // tenant 1, three messages and a change at counter 1, a pending tell to counter 2,
 // one that was heard, and a timer that sweeps.
-func inspected(t *testing.T) *world {
-	w := newWorld(t, entity.Feature{Name: "recount", Parts: []entity.Part{entity.Verify(pb.Kind_CONVERSATION, recount)}})
+func inspected(t *testing.T) *fixture {
+	w := newFixture(t, entity.Feature{Name: "recount", Parts: []entity.Part{entity.Verify(pb.Kind_CONVERSATION, recount)}})
 	w.must(Say("a"), Set("k", 1))
 	w.must(Say("b"), Note(1))
 	w.must(Say("c"), To(2, Say("heard")), Set("many", 2))
 	heard := w.pending[0]
-	w.take(w.memory(two), w.memory(two).Receive(w.reg, heard, w.turn))
+	w.take(w.memory(two), w.memory(two).Receive(w.reg, heard, w.env))
 	if err := w.store.Commit(heard.Done()); err != nil {
 		t.Fatal(err)
 	}
 	w.must(To(2, Say("pending")))
 	w.step(w.call(ann, &DoRequest{CounterId: 1, RequestId: "r", Acts: []*Act{Set("k", 2)}}))
-	w.commit(entity.RevisionRow(w.stamp, entity.CommitMeta{At: w.turn.Now}), entity.TenantRow("acme", 1, 0))
+	w.commit(entity.RevisionRow(w.revision, entity.CommitMeta{At: w.env.Now}), entity.TenantRow("acme", 1, 0))
 	return w
 }
 
 // commit writes rows behind everybody's back.
-func (w *world) commit(rows ...entity.Write) {
+func (w *fixture) commit(rows ...entity.Write) {
 	w.Helper()
 	if err := w.store.Commit(rows); err != nil {
 		w.Fatal(err)
@@ -53,7 +53,7 @@ func (w *world) commit(rows ...entity.Write) {
 }
 
 // verify returns what is wrong, a line each.
-func (w *world) verify() (string, entity.VerifyStats) {
+func (w *fixture) verify() (string, entity.VerifyStats) {
 	w.Helper()
 	var found []string
 	seen, err := w.reg.Verify(w.store.Rows(), func(p entity.Problem) { found = append(found, p.String()) }, nil)
@@ -67,7 +67,7 @@ func (w *world) verify() (string, entity.VerifyStats) {
 }
 
 // first is the first row of a table that belongs to the shards.
-func (w *world) first(table uint32) (row entity.Write) {
+func (w *fixture) first(table uint32) (row entity.Write) {
 	w.Helper()
 	for shard := range uint16(entity.Shards) {
 		lower, upper := entity.System(shard, table)
@@ -87,7 +87,7 @@ func (w *world) first(table uint32) (row entity.Write) {
 }
 
 // row reads a row.
-func (w *world) row(key []byte) entity.Write {
+func (w *fixture) row(key []byte) entity.Write {
 	w.Helper()
 	val, ok, err := w.store.Rows().Get(key)
 	if err != nil || !ok {
@@ -96,8 +96,8 @@ func (w *world) row(key []byte) entity.Write {
 	return entity.Write{Key: key, Val: val}
 }
 
-// reheader is an event with another header.
-func (w *world) reheader(seq uint64, change func(*entity.Header)) entity.Write {
+// withHeader is an event with another header.
+func (w *fixture) withHeader(seq uint64, change func(*entity.Header)) entity.Write {
 	w.Helper()
 	old := w.row(entity.LogKey(one, seq))
 	h, body, err := entity.ParseEvent(seq, old.Val)
@@ -110,11 +110,11 @@ func (w *world) reheader(seq uint64, change func(*entity.Header)) entity.Write {
 	return entity.Write{Key: old.Key, Val: val}
 }
 
-// restamped is an event with another stamp.
-func (w *world) restamped(seq, stamp uint64) entity.Write {
+// withRevision is an event with another stamp.
+func (w *fixture) withRevision(seq, revision uint64) entity.Write {
 	w.Helper()
 	row := w.row(entity.LogKey(one, seq))
-	entity.PutRevision(row.Val, stamp)
+	entity.PutRevision(row.Val, revision)
 	return row
 }
 
@@ -144,7 +144,7 @@ func TestWhatWasRewrittenBeforeItWasDurableIsRight(t *testing.T) {
 	w.must(Say("two"))
 	w.must(Revise(5, "three"))
 	w.settle()
-	w.commit(entity.RevisionRow(w.stamp, entity.CommitMeta{At: w.turn.Now}))
+	w.commit(entity.RevisionRow(w.revision, entity.CommitMeta{At: w.env.Now}))
 	if found, _ := w.verify(); found != "" {
 		t.Errorf("found\n%s", found)
 	}
@@ -157,101 +157,101 @@ func TestEveryKindOfDamageIsReported(t *testing.T) {
 	other := entity.Ref{Tenant: 7, Kind: pb.Kind_CONVERSATION, ID: 5}
 	for _, c := range []struct {
 		name   string
-		damage func(w *world) []entity.Write
+		damage func(w *fixture) []entity.Write
 		want   string
 	}{
-		{"an event is missing", func(w *world) []entity.Write { return gone(entity.LogKey(one, 2)) }, "1/CONVERSATION/1: events 2 to 2 are missing"},
-		{"the first is", func(w *world) []entity.Write { return gone(entity.LogKey(one, 1)) }, "events 1 to 1 are missing"},
-		{"an event's row is cut", func(w *world) []entity.Write {
+		{"an event is missing", func(w *fixture) []entity.Write { return gone(entity.LogKey(one, 2)) }, "1/CONVERSATION/1: events 2 to 2 are missing"},
+		{"the first is", func(w *fixture) []entity.Write { return gone(entity.LogKey(one, 1)) }, "events 1 to 1 are missing"},
+		{"an event's row is cut", func(w *fixture) []entity.Write {
 			row := w.row(entity.LogKey(one, 2))
 			return []entity.Write{{Key: row.Key, Val: row.Val[:12]}}
 		}, "event 2 cannot be decoded"},
-		{"an event's body is cut", func(w *world) []entity.Write {
+		{"an event's body is cut", func(w *fixture) []entity.Write {
 			row := w.row(entity.LogKey(one, 2))
 			return []entity.Write{{Key: row.Key, Val: row.Val[:len(row.Val)-1]}}
 		}, "event 2, a Said, cannot be decoded"},
-		{"an event of no type", func(w *world) []entity.Write {
-			return []entity.Write{w.reheader(2, func(h *entity.Header) { h.Number = 0x7EEE })}
+		{"an event of no type", func(w *fixture) []entity.Write {
+			return []entity.Write{w.withHeader(2, func(h *entity.Header) { h.Number = 0x7EEE })}
 		}, "event 2 is of the type 0x7eee"},
-		{"a class that is not the type's", func(w *world) []entity.Write {
-			return []entity.Write{w.reheader(2, func(h *entity.Header) { h.Class = pb.Class_CHANGE })}
+		{"a class that is not the type's", func(w *fixture) []entity.Write {
+			return []entity.Write{w.withHeader(2, func(h *entity.Header) { h.Class = pb.Class_CHANGE })}
 		}, "event 2 is a Said of the class CHANGE"},
-		{"an ordinal that leaps", func(w *world) []entity.Write {
-			return []entity.Write{w.reheader(2, func(h *entity.Header) { h.Ordinal = 9 })}
+		{"an ordinal that leaps", func(w *fixture) []entity.Write {
+			return []entity.Write{w.withHeader(2, func(h *entity.Header) { h.Ordinal = 9 })}
 		}, "event 2 has the ordinal 9; it should be 2"},
-		{"an ordinal of a change that leaps", func(w *world) []entity.Write {
-			return []entity.Write{w.reheader(3, func(h *entity.Header) { h.Ordinal = 3 })}
+		{"an ordinal of a change that leaps", func(w *fixture) []entity.Write {
+			return []entity.Write{w.withHeader(3, func(h *entity.Header) { h.Ordinal = 3 })}
 		}, "event 3 has the ordinal 3; it should be 2"},
-		{"a prev that names another", func(w *world) []entity.Write {
-			return []entity.Write{w.reheader(4, func(h *entity.Header) { h.Prev = 1 })}
+		{"a prev that names another", func(w *fixture) []entity.Write {
+			return []entity.Write{w.withHeader(4, func(h *entity.Header) { h.Prev = 1 })}
 		}, "event 4 says that the message before it is 1; it is 2"},
-		{"an event out of its time", func(w *world) []entity.Write {
-			return []entity.Write{w.reheader(2, func(h *entity.Header) { h.At -= 1000 })}
+		{"an event out of its time", func(w *fixture) []entity.Write {
+			return []entity.Write{w.withHeader(2, func(h *entity.Header) { h.At -= 1000 })}
 		}, "event 2 is earlier than the one before it"},
-		{"no stamp", func(w *world) []entity.Write { return []entity.Write{w.restamped(3, 0)} }, "event 3 has no stamp"},
-		{"a stamp of the future", func(w *world) []entity.Write { return []entity.Write{w.restamped(3, 99)} }, "event 3 has the stamp 99, and the last commit"},
-		{"a stamp that falls", func(w *world) []entity.Write { return []entity.Write{w.restamped(4, 1)} }, "event 4 has the stamp 1, which is lower than 2"},
-		{"a log without a beginning", func(w *world) []entity.Write { return gone(key(originTable, nil)) }, "its log has events and no beginning"},
-		{"a row that cannot be decoded", func(w *world) []entity.Write {
+		{"no stamp", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(3, 0)} }, "event 3 has no stamp"},
+		{"a stamp of the future", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(3, 99)} }, "event 3 has the stamp 99, and the last commit"},
+		{"a stamp that falls", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(4, 1)} }, "event 4 has the stamp 1, which is lower than 2"},
+		{"a log without a beginning", func(w *fixture) []entity.Write { return gone(key(originTable, nil)) }, "its log has events and no beginning"},
+		{"a row that cannot be decoded", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(countTable, str("k")), Val: []byte{0x08}}}
 		}, "the row text=k of the table Count cannot be decoded"},
-		{"and the check that trips over it", func(w *world) []entity.Write {
+		{"and the check that trips over it", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(countTable, str("k")), Val: []byte{0x08}}}
 		}, "the check of recount ended early"},
-		{"a table that nobody knows", func(w *world) []entity.Write {
+		{"a table that nobody knows", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(0x6FFF, str("k")), Val: []byte{}}}
 		}, "it has a row of the table 0x6fff, which this program does not know"},
-		{"a count that does not count", func(w *world) []entity.Write {
+		{"a count that does not count", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(countTable, str("k")), Val: encode(&Count{N: -1})}}
 		}, "1/CONVERSATION/1: the count k is negative"},
-		{"rows of a tenant without a name", func(w *world) []entity.Write {
+		{"rows of a tenant without a name", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: entity.RowKey(other, countTable, str("k")), Val: []byte{}}}
 		}, "7/CONVERSATION/5: its tenant has no name"},
-		{"two tenants with a number", func(w *world) []entity.Write { return []entity.Write{entity.TenantRow("zeta", 1, 0)} }, "has the number 1, which is invalid or also that of"},
-		{"an entity of no kind", func(w *world) []entity.Write {
+		{"two tenants with a number", func(w *fixture) []entity.Write { return []entity.Write{entity.TenantRow("zeta", 1, 0)} }, "has the number 1, which is invalid or also that of"},
+		{"an entity of no kind", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: entity.RowKey(entity.Ref{Tenant: 1, Kind: 99, ID: 5}, countTable, str("k")), Val: []byte{}}}
 		}, "this program does not know its kind"},
-		{"a row in another shard", func(w *world) []entity.Write {
+		{"a row in another shard", func(w *fixture) []entity.Write {
 			return []entity.Write{inShard(w.row(key(countTable, str("k"))), (one.Shard()+1)%entity.Shards)}
 		}, "where they are never found; they belong in shard"},
-		{"a key of no row", func(w *world) []entity.Write { return []entity.Write{{Key: []byte{1, 2, 3, 4, 5}, Val: []byte{}}} }, "the key 0102030405 is invalid"},
-		{"a feature's row outside of every entity", func(w *world) []entity.Write {
+		{"a key of no row", func(w *fixture) []entity.Write { return []entity.Write{{Key: []byte{1, 2, 3, 4, 5}, Val: []byte{}}} }, "the key 0102030405 is invalid"},
+		{"a feature's row outside of every entity", func(w *fixture) []entity.Write {
 			lower, _ := entity.System(3, countTable)
 			return []entity.Write{{Key: lower, Val: []byte{}}}
 		}, "shard 3 has a row of the table 0x7f00 outside of every entity"},
-		{"a tell that was never sent", func(w *world) []entity.Write {
+		{"a tell that was never sent", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(headTable, nil), Val: encode(&pb.OutboxHead{Number: 1})}}
 		}, "tell 2 from 1/CONVERSATION/1 to 1/CONVERSATION/2 was never sent: the last one was 1"},
-		{"a tell of no method", func(w *world) []entity.Write {
+		{"a tell of no method", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: w.first(outboxTable).Key, Val: encode(&pb.Outbox{Method: "No.Such"})}}
 		}, "has a method that this program does not know (No.Such)"},
-		{"a tell in another shard", func(w *world) []entity.Write {
+		{"a tell in another shard", func(w *fixture) []entity.Write {
 			return []entity.Write{inShard(w.first(outboxTable), (one.Shard()+1)%entity.Shards)}
 		}, "is in shard"},
-		{"a tell that cannot be decoded", func(w *world) []entity.Write {
+		{"a tell that cannot be decoded", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: w.first(outboxTable).Key, Val: []byte{0x08}}}
 		}, "of the table Outbox cannot be decoded"},
-		{"a dead letter without a tell", func(w *world) []entity.Write {
+		{"a dead letter without a tell", func(w *fixture) []entity.Write {
 			lower, _ := entity.System(3, deadTable)
 			return []entity.Write{{Key: lower, Val: []byte{}}}
 		}, "a row of the table DeadLetter has an invalid key: the key 0x ends before its from does"},
-		{"a memory of what is still to be told", func(w *world) []entity.Write {
+		{"a memory of what is still to be told", func(w *fixture) []entity.Write {
 			lower, _ := entity.Range(two, heardTable)
 			k := entity.Key(lower).U32(1)
 			k = append(k, byte(pb.Kind_CONVERSATION)).U64(1)
 			return []entity.Write{{Key: k, Val: encode(&pb.Heard{Number: 3})}}
 		}, "1/CONVERSATION/2: it has received tell 3 from 1/CONVERSATION/1, which has only sent 2"},
-		{"a remembered request of no name", func(w *world) []entity.Write {
-			return []entity.Write{{Key: key(requestedTable, entity.Key(nil).U32(1)), Val: []byte{}}}
+		{"a remembered request of no name", func(w *fixture) []entity.Write {
+			return []entity.Write{{Key: key(requestTable, entity.Key(nil).U32(1)), Val: []byte{}}}
 		}, "a row of the table Requested has an invalid key: the key 0x00000001 ends before its user does"},
-		{"a row about a message to come", func(w *world) []entity.Write {
+		{"a row about a message to come", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(reactionTable, entity.Key(nil).U64(99).U32(1)), Val: []byte{}}}
 		}, "the row seq=99 member=1 of the table Reaction belongs to a message that does not exist yet"},
-		{"a user's row that is none of theirs", func(w *world) []entity.Write {
+		{"a user's row that is none of theirs", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(accountTable, nil), Val: []byte{}}}
 		}, "the row of the table Account is declared to be about its user, but this is no user"},
-		{"a timer that is never found", func(w *world) []entity.Write { return gone(w.first(dueTable).Key) }, "its timer for a sweep is missing in the index"},
-		{"a timer that is found and is none", func(w *world) []entity.Write {
+		{"a timer that is never found", func(w *fixture) []entity.Write { return gone(w.first(dueTable).Key) }, "its timer for a sweep is missing in the index"},
+		{"a timer that is found and is none", func(w *fixture) []entity.Write {
 			lower, upper := entity.Range(one, timerTable)
 			return []entity.Write{{Key: lower, End: upper}}
 		}, "the index of shard 47 has a timer of 1/CONVERSATION/1 (a sweep) that does not exist"},
@@ -301,28 +301,28 @@ func TestAVerificationThatCannotReadFails(t *testing.T) {
 	w := inspected(t)
 	broken := errors.New("the disk is broken")
 	for _, after := range []int{0, 1, 2, 4, 6, 8} {
-		rows := &failing{Rows: w.store.Rows(), left: after, err: broken}
+		rows := &failingReader{Rows: w.store.Rows(), left: after, err: broken}
 		if _, err := w.reg.Verify(rows, func(entity.Problem) {}, nil); !errors.Is(err, broken) {
 			t.Errorf("after %d reads: %v, want %v", after, err, broken)
 		}
 	}
 }
 
-// A failing reader fails after some reads.
-type failing struct {
+// A failingReader reader fails after some reads.
+type failingReader struct {
 	Rows
 	left int
 	err  error
 }
 
-func (f *failing) Get(key []byte) ([]byte, bool, error) {
+func (f *failingReader) Get(key []byte) ([]byte, bool, error) {
 	if f.left--; f.left < 0 {
 		return nil, false, f.err
 	}
 	return f.Rows.Get(key)
 }
 
-func (f *failing) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (f *failingReader) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	if f.left--; f.left < 0 {
 		return f.err
 	}
@@ -332,7 +332,7 @@ func (f *failing) Scan(lower, upper []byte, reverse bool, yield func(key, val []
 func TestDeadLettersAreListedWithoutWhatTheySay(t *testing.T) {
 	w := inspected(t)
 	tell := w.pending[len(w.pending)-1]
-	w.commit(tell.DeadLetter("it panics", w.turn.Now.Add(time.Minute))...)
+	w.commit(tell.DeadLetter("it panics", w.env.Now.Add(time.Minute))...)
 	var all []entity.DeadLetter
 	for shard := range uint16(entity.Shards) {
 		if err := entity.ReadDeadLetters(w.store.Rows(), shard, func(p entity.DeadLetter) bool {
@@ -342,7 +342,7 @@ func TestDeadLettersAreListedWithoutWhatTheySay(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	at := time.UnixMilli(w.turn.Now.UnixMilli())
+	at := time.UnixMilli(w.env.Now.UnixMilli())
 	want := []entity.DeadLetter{{From: one, To: two, Number: 2, Method: "Counters.Told", Reason: "it panics", Sent: at, ParkedAt: at.Add(time.Minute)}}
 	if !slices.Equal(all, want) {
 		t.Errorf("parked %+v, want %+v", all, want)

@@ -7,8 +7,8 @@ import (
 	"kith/actors/policy"
 )
 
-// A rows is the source of a View: an entity's Memory in a Step, the durable view in a query.
-type rows interface {
+// A rowSource is the source of a View: an entity's Memory in a Step, the durable view in a query.
+type rowSource interface {
 	get(key []byte) *slot // nil, or with a nil val, if the row does not exist
 	scan(lower, upper []byte, reverse bool, yield func(key []byte, s *slot) bool)
 }
@@ -20,12 +20,12 @@ type View struct {
 	now    time.Time
 	policy *policy.Policy
 	reg    *Registry
-	rows   rows
+	rows   rowSource
 	tx     *Tx // nil in a query
 
-	scratch []byte   // for the current key
-	budget  int      // rows that may still be read
-	inquiry *inquiry // nil in a command that has asked nothing
+	scratch []byte      // for the current key
+	budget  int         // rows that may still be read
+	query   *queryState // nil in a command that has asked nothing
 	names   map[uint32]string
 
 	lastTable uint32 // the table with one row that was read last; 0: none, or it was written since
@@ -71,25 +71,25 @@ func (v *View) Policy() *policy.Policy { return v.policy }
 // in the future.
 func (v *View) Now() time.Time { return v.now }
 
-// An inquiry is shared by a query and the queries that it makes to other entities. That of a
+// An queryState is shared by a query and the queries that it makes to other entities. That of a
 // command has no Turn.
-type inquiry struct {
+type queryState struct {
 	Env
-	asks int              // queries that may still be made
-	rows int              // that were read since the Warden was asked
-	read map[Ref]*durable // cached rows of other entities
-	once map[any]any      // what Once has computed
+	asks int                 // queries that may still be made
+	rows int                 // that were read since the Warden was asked
+	read map[Ref]*queryCache // cached rows of other entities
+	once map[any]any         // what Once has computed
 }
 
 // Online reports whether the user of this entity is connected now.
 func (v *View) Online() bool {
-	return v.inquiry != nil && v.inquiry.Online != nil && v.inquiry.Online(v.ref)
+	return v.query != nil && v.query.Online != nil && v.query.Online(v.ref)
 }
 
 // UnchangedSince reports whether no commit after a stamp has written to another entity, so that a
 // query can skip it. It returns false if that is not known.
 func (v *View) UnchangedSince(ref Ref, since uint64) bool {
-	return v.inquiry != nil && v.inquiry.LastWrite != nil && v.inquiry.LastWrite(ref) <= since
+	return v.query != nil && v.query.LastWrite != nil && v.query.LastWrite(ref) <= since
 }
 
 // DirectNumber returns the number of the direct conversation of two users.
@@ -107,7 +107,7 @@ func (v *View) ThreadNumber(above, post uint64) uint64 {
 // to recognise data that must not be stored as it is, such as phone numbers. Whoever has the whole
 // disk also has the secret, and can try all values that are possible.
 func (v *View) KeyedHash(purpose string, parts ...string) []byte {
-	return v.reg.secret.seal(purpose, v.ref.Tenant, parts...)
+	return v.reg.secret.mac(purpose, v.ref.Tenant, parts...)
 }
 
 // HashPhone returns the keyed hash that stands for a phone number.
@@ -118,16 +118,16 @@ func (v *View) HashPhone(digits uint64) string {
 // Revision returns the number of the last commit in the durable view, of any entity. Rows and
 // events with larger stamps are newer than this view.
 func (v *View) Revision() uint64 {
-	stamp, _, err := ReadRevision(v.reader())
+	revision, _, err := ReadRevision(v.reader())
 	if err != nil {
-		panic(fault{err})
+		panic(storageFault{err})
 	}
-	return stamp
+	return revision
 }
 
 // Incarnation returns the random number of the store. Stamps of different incarnations cannot
 // be compared.
-func (v *View) Incarnation() uint64 { return v.inquiry.Incarnation }
+func (v *View) Incarnation() uint64 { return v.query.Incarnation }
 
 // key builds a full key in the view's scratch space. It is valid until the
 // next call.
@@ -136,41 +136,41 @@ func (v *View) key(table uint32, k Key) []byte {
 	return v.scratch
 }
 
-// tooMuch is the panic of a Step that exceeds a limit of its policy.
-type tooMuch struct{ what string }
+// limitExceeded is the panic of a Step that exceeds a limit of its policy.
+type limitExceeded struct{ what string }
 
 // Unlimited runs a part of a query whose rows and questions count against no limit of the policy. It must bound them itself. Use it
 // where it would betray something to run into such a limit. The caller is still charged for the rows.
 func (v *View) Unlimited(read func()) {
-	rows, asks := v.budget, v.inquiry.asks
-	v.budget, v.inquiry.asks = math.MaxInt, math.MaxInt
+	rows, asks := v.budget, v.query.asks
+	v.budget, v.query.asks = math.MaxInt, math.MaxInt
 	read()
-	v.budget, v.inquiry.asks = rows, asks
+	v.budget, v.query.asks = rows, asks
 }
 
 // charge counts rows read against the policy.
 func (v *View) charge(n int) {
 	if v.budget -= n; v.budget < 0 {
-		panic(tooMuch{"rows read"})
+		panic(limitExceeded{"rows read"})
 	}
-	if q := v.inquiry; q != nil && q.Watchdog != nil {
-		q.report(n)
+	if q := v.query; q != nil && q.Watchdog != nil {
+		q.countRows(n)
 	}
 }
 
-// unwatchedRows is how many rows a query reads between two questions to its Warden. Most queries read fewer.
-const unwatchedRows = 512
+// watchdogIntervalRows is how many rows a query reads between two questions to its Warden. Most queries read fewer.
+const watchdogIntervalRows = 512
 
-// stopped is the panic of a query to which its Warden objects.
-type stopped struct{ *Error }
+// queryAbort is the panic of a query to which its Warden objects.
+type queryAbort struct{ *Error }
 
-func (q *inquiry) report(rows int) {
-	if q.rows += rows; q.rows < unwatchedRows {
+func (q *queryState) countRows(rows int) {
+	if q.rows += rows; q.rows < watchdogIntervalRows {
 		return
 	}
 	q.rows = 0
 	if why := q.Watchdog.Check(); why != nil {
-		panic(stopped{why})
+		panic(queryAbort{why})
 	}
 }
 
@@ -180,5 +180,5 @@ func (v *View) MaxNow() time.Time {
 	if v.tx != nil {
 		return v.now.Add(max(0, v.tx.ahead))
 	}
-	return v.now.Add(max(0, v.inquiry.SystemTime.Sub(v.now)))
+	return v.now.Add(max(0, v.query.SystemTime.Sub(v.now)))
 }

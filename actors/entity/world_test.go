@@ -19,32 +19,32 @@ import (
 
 // The tables of the kernel, by the numbers in kernel.proto.
 const (
-	logTable       = 0x01
-	requestedTable = 0x02
-	originTable    = 0x03
-	headTable      = 0x04
-	heardTable     = 0x05
-	outboxTable    = 0x06
-	deadTable      = 0x07
-	timerTable     = 0x0A
-	dueTable       = 0x0B
-	floorTable     = 0x0C
-	accountTable   = 0x28
-	reactionTable  = 0x50
-	countTable     = 0x7F00
+	logTable      = 0x01
+	requestTable  = 0x02
+	originTable   = 0x03
+	headTable     = 0x04
+	heardTable    = 0x05
+	outboxTable   = 0x06
+	deadTable     = 0x07
+	timerTable    = 0x0A
+	dueTable      = 0x0B
+	floorTable    = 0x0C
+	accountTable  = 0x28
+	reactionTable = 0x50
+	countTable    = 0x7F00
 )
 
-// A world is a store and the entities on it, whose Steps are committed one by
+// A fixture is a store and the entities on it, whose Steps are committed one by
 // one unless the test holds them back.
-type world struct {
+type fixture struct {
 	*testing.T
-	reg    *entity.Registry
-	store  *Store
-	live   map[entity.Ref]*entity.Memory
-	stamp  uint64
-	turn   entity.Env
-	policy policy.Policy
-	views  int // opened and not given back
+	reg      *entity.Registry
+	store    *Store
+	live     map[entity.Ref]*entity.Memory
+	revision uint64
+	env      entity.Env
+	policy   policy.Policy
+	views    int // opened and not given back
 
 	signed  bool // requests are answered in numbers: see newSigned
 	held    bool // outcomes stay in queue until settle
@@ -57,15 +57,15 @@ type commit struct {
 	out entity.Outcome
 }
 
-func newWorld(t *testing.T, others ...entity.Feature) *world {
+func newFixture(t *testing.T, others ...entity.Feature) *fixture {
 	t.Helper()
 	reg, err := Registry(others...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	pol, _ := policy.Profile("dev")
-	w := &world{T: t, reg: reg, store: &Store{}, live: map[entity.Ref]*entity.Memory{}, policy: pol}
-	w.turn = entity.Env{Now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Policy: &w.policy}
+	w := &fixture{T: t, reg: reg, store: &Store{}, live: map[entity.Ref]*entity.Memory{}, policy: pol}
+	w.env = entity.Env{Now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Policy: &w.policy}
 	t.Cleanup(func() {
 		if w.views != 0 {
 			t.Errorf("%d views were not given back", w.views)
@@ -86,7 +86,7 @@ func caller(user string) entity.Caller {
 }
 
 // memory is the live entity, or a new one on the store.
-func (w *world) memory(ref entity.Ref) *entity.Memory {
+func (w *fixture) memory(ref entity.Ref) *entity.Memory {
 	m := w.live[ref]
 	if m == nil {
 		m = entity.NewMemory(ref, w.open)
@@ -95,19 +95,19 @@ func (w *world) memory(ref entity.Ref) *entity.Memory {
 	return m
 }
 
-func (w *world) open() (entity.Reader, func()) {
+func (w *fixture) open() (entity.Reader, func()) {
 	w.views++
 	return w.store.Rows(), func() { w.views-- }
 }
 
 // restart forgets what only memory knows.
-func (w *world) restart() {
+func (w *fixture) restart() {
 	w.settle()
 	w.live = map[entity.Ref]*entity.Memory{}
 }
 
 // call addresses a request.
-func (w *world) call(by entity.Caller, req entity.Message) *entity.Call {
+func (w *fixture) call(by entity.Caller, req entity.Message) *entity.Call {
 	w.Helper()
 	method := "Counters." + strings.TrimSuffix(string(req.ProtoReflect().Descriptor().Name()), "Request")
 	c, err := w.reg.NewCall(w.reg.ByName(method), by, req)
@@ -118,14 +118,14 @@ func (w *world) call(by entity.Caller, req entity.Message) *entity.Call {
 }
 
 // step runs a call and commits its outcome.
-func (w *world) step(c *entity.Call) entity.Outcome {
+func (w *fixture) step(c *entity.Call) entity.Outcome {
 	w.Helper()
 	m := w.memory(c.To)
-	return w.take(m, m.Step(w.reg, c, w.turn))
+	return w.take(m, m.Step(w.reg, c, w.env))
 }
 
 // take commits an outcome, or queues it.
-func (w *world) take(m *entity.Memory, out entity.Outcome) entity.Outcome {
+func (w *fixture) take(m *entity.Memory, out entity.Outcome) entity.Outcome {
 	w.Helper()
 	if out.Fault != nil {
 		w.Fatalf("a fault: %v", out.Fault)
@@ -138,17 +138,17 @@ func (w *world) take(m *entity.Memory, out entity.Outcome) entity.Outcome {
 }
 
 // settle commits what is queued, one by one.
-func (w *world) settle() {
+func (w *fixture) settle() {
 	w.Helper()
 	for _, c := range w.queue {
 		if len(c.out.Writes) > 0 {
-			w.stamp++
+			w.revision++
 		}
 		for i := range c.out.Writes {
-			c.out.Writes[i].SetRevision(w.stamp)
+			c.out.Writes[i].SetRevision(w.revision)
 		}
 		for _, e := range c.out.Events {
-			e.Revision = w.stamp
+			e.Revision = w.revision
 		}
 		if err := w.store.Commit(c.out.Writes); err != nil {
 			w.Fatal(err)
@@ -160,13 +160,13 @@ func (w *world) settle() {
 }
 
 // do runs a program of ann's on counter 1.
-func (w *world) do(acts ...*Act) entity.Outcome {
+func (w *fixture) do(acts ...*Act) entity.Outcome {
 	w.Helper()
 	return w.step(w.call(ann, &DoRequest{CounterId: 1, Acts: acts}))
 }
 
 // must is do, and refuses to be refused. It returns the numbers of the reply.
-func (w *world) must(acts ...*Act) []uint64 {
+func (w *fixture) must(acts ...*Act) []uint64 {
 	w.Helper()
 	out := w.do(acts...)
 	if out.Err != nil {
@@ -176,10 +176,10 @@ func (w *world) must(acts ...*Act) []uint64 {
 }
 
 // ask runs a query of ann's on the durable view of counter 1.
-func (w *world) ask(req *LookRequest) *LookResponse {
+func (w *fixture) ask(req *LookRequest) *LookResponse {
 	w.Helper()
 	req.CounterId = 1
-	out := w.reg.Query(w.store.Rows(), w.call(ann, req), w.turn)
+	out := w.reg.Query(w.store.Rows(), w.call(ann, req), w.env)
 	if out.Err != nil {
 		w.Fatalf("the query was refused: %v %v %s", out.Err, out.Fault, out.Panic)
 	}
@@ -187,12 +187,12 @@ func (w *world) ask(req *LookRequest) *LookResponse {
 }
 
 // replay reads a log for a viewer.
-func (w *world) replay(viewer entity.Caller, after uint64, limit int) entity.Page {
+func (w *fixture) replay(viewer entity.Caller, after uint64, limit int) entity.Page {
 	return w.reg.Replay(w.store.Rows(), one, viewer, &w.policy, after, limit)
 }
 
 // event reads one event as stored.
-func (w *world) event(seq uint64) *entity.Event {
+func (w *fixture) event(seq uint64) *entity.Event {
 	w.Helper()
 	page := w.replay(ann, seq-1, 1)
 	if page.Err != nil || len(page.Events) != 1 {
@@ -202,12 +202,12 @@ func (w *world) event(seq uint64) *entity.Event {
 }
 
 // rows counts the rows of a table of an entity.
-func (w *world) rows(ref entity.Ref, table uint32) int {
+func (w *fixture) rows(ref entity.Ref, table uint32) int {
 	return w.store.Rows().Count(entity.Range(ref, table))
 }
 
 // system counts the rows of a table that belongs to the shards.
-func (w *world) system(table uint32) (n int) {
+func (w *fixture) system(table uint32) (n int) {
 	for shard := range uint16(entity.Shards) {
 		n += w.store.Rows().Count(entity.System(shard, table))
 	}
@@ -215,7 +215,7 @@ func (w *world) system(table uint32) (n int) {
 }
 
 // dump is everything in the store.
-func (w *world) dump() string {
+func (w *fixture) dump() string {
 	var b strings.Builder
 	err := w.store.Rows().Scan(nil, nil, false, func(key, val []byte) bool {
 		fmt.Fprintf(&b, "%s=%s\n", hex.EncodeToString(key), hex.EncodeToString(val))

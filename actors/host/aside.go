@@ -12,18 +12,18 @@ const (
 	// maxRounds is how often a job may ask other entities before it is refused. Most ask
 	// once, and some once more, depending on the first answers.
 	maxRounds = 8
-	// askFor is how long a job may wait for all its answers. 3 s is shorter than the timeouts
+	// askTimeout is how long a job may wait for all its answers. 3 s is shorter than the timeouts
 	// of clients.
-	askFor = 3 * time.Second
-	// heldFor is how long a call may wait behind earlier ones of its sender. So their rate of requests bounds how many do.
-	heldFor = 10 * time.Second
-	// fewHeld is how many calls of a sender may wait like that while half of the mailbox does.
-	fewHeld = 4
+	askTimeout = 3 * time.Second
+	// holdTimeout is how long a call may wait behind earlier ones of its sender. So their rate of requests bounds how many do.
+	holdTimeout = 10 * time.Second
+	// maxHeldWhenBusy is how many calls of a sender may wait like that while half of the mailbox does.
+	maxHeldWhenBusy = 4
 )
 
-// An aside is the state of a job that has asked other entities. Its Step is run again from
+// An askState is the state of a job that has asked other entities. Its Step is run again from
 // the beginning when the answers are there. Until then the entity runs other jobs.
-type aside struct {
+type askState struct {
 	answers     entity.Answers
 	rounds      int
 	spent       int             // the number of its quotas that earlier runs have spent
@@ -52,91 +52,91 @@ func senderOf(j *Job) sender {
 	}
 }
 
-// holds reports whether a job must wait, because an earlier one of its sender waits for
+// holdIfBlocked reports whether a job must wait, because an earlier one of its sender waits for
 // answers, and queues it. A call for which there is no room is refused.
-func (b *Activation) holds(j *Job) bool {
-	if len(b.held) == 0 || j.aside != nil || b.core.Mutant.Is(mutant.CallOvertakes) {
+func (a *Activation) holdIfBlocked(j *Job) bool {
+	if len(a.held) == 0 || j.asks != nil || a.core.Mutant.Is(mutant.CallOvertakes) {
 		return false
 	}
 	s := senderOf(j)
-	behind, ok := b.held[s]
+	behind, ok := a.held[s]
 	switch {
-	case ok && s.calls && b.holding >= b.core.MaxMailbox/2 && len(behind) >= fewHeld:
-		b.run(crowdedOut(j))
+	case ok && s.calls && a.heldCount >= a.core.MaxMailbox/2 && len(behind) >= maxHeldWhenBusy:
+		a.run(refuseHeld(j))
 	case ok:
-		j.heldAt, b.held[s] = b.core.Clock.Elapsed(), append(behind, j)
-		b.holding++
+		j.heldAt, a.held[s] = a.core.Clock.Elapsed(), append(behind, j)
+		a.heldCount++
 	}
 	return ok
 }
 
-func crowdedOut(j *Job) *Job {
-	j.aside = &aside{refusal: refusal("too many requests wait there; try again with the same request_id")}
+func refuseHeld(j *Job) *Job {
+	j.asks = &askState{refusal: refusal("too many requests wait there; try again with the same request_id")}
 	return j
 }
 
-// following returns the next job that was waiting for one that is now finished, or nil.
-func (b *Activation) following(over *Job) *Job {
-	if len(b.held) == 0 {
+// nextHeld returns the next job that was waiting for one that is now finished, or nil.
+func (a *Activation) nextHeld(over *Job) *Job {
+	if len(a.held) == 0 {
 		return nil
 	}
 	s := senderOf(over)
-	behind := b.held[s]
+	behind := a.held[s]
 	if len(behind) == 0 {
-		delete(b.held, s)
+		delete(a.held, s)
 		return nil
 	}
-	b.held[s] = behind[1:]
-	if b.holding--; s.calls && b.core.Clock.Elapsed()-behind[0].heldAt > heldFor {
-		return crowdedOut(behind[0])
+	a.held[s] = behind[1:]
+	if a.heldCount--; s.calls && a.core.Clock.Elapsed()-behind[0].heldAt > holdTimeout {
+		return refuseHeld(behind[0])
 	}
 	return behind[0]
 }
 
-// A round is a number of questions that a job asks at once.
-type round struct {
-	box       *Activation
-	job       *Job
-	questions []*entity.PendingAsk
-	open      atomic.Int32 // missing answers: one for all entities together, and one for each other server
-	over      atomic.Bool  // the job has been sent back to its entity
-	stop      func() bool  // stops the timer that ends the round
-	read      meter
-	took      time.Duration
+// A askRound is a number of questions that a job asks at once.
+type askRound struct {
+	activation *Activation
+	job        *Job
+	questions  []*entity.PendingAsk
+	open       atomic.Int32 // missing answers: one for all entities together, and one for each other server
+	over       atomic.Bool  // the job has been sent back to its entity
+	stop       func() bool  // stops the timer that ends the round
+	read       meteredReader
+	took       time.Duration
 }
 
-// putAside gets the answers for a job while its entity runs others. The job is run again
+// suspend gets the answers for a job while its entity runs others. The job is run again
 // when all answers are there, or when that takes too long.
-func (b *Activation) putAside(j *Job, spent int, questions []*entity.PendingAsk) {
-	c := b.core
-	if j.aside == nil {
-		j.aside = &aside{answers: entity.Answers{}, until: c.Clock.Elapsed() + askFor}
-		if b.held == nil {
-			b.held = map[sender][]*Job{}
+func (a *Activation) suspend(j *Job, spent int, questions []*entity.PendingAsk) {
+	c := a.core
+	if j.asks == nil {
+		j.asks = &askState{answers: entity.Answers{}, until: c.Clock.Elapsed() + askTimeout}
+		if a.held == nil {
+			a.held = map[sender][]*Job{}
 		}
-		if s := senderOf(j); b.held[s] == nil {
-			b.held[s] = []*Job{}
+		if s := senderOf(j); a.held[s] == nil {
+			a.held[s] = []*Job{}
 		}
 	}
-	j.aside.rounds++
-	j.aside.spent = max(j.aside.spent, spent)
-	j.aside.rows += b.read.rows
-	j.aside.bytes += b.read.bytes
-	r := &round{box: b, job: j, questions: questions}
-	if j.aside.rounds > maxRounds {
+	j.asks.rounds++
+	j.asks.spent = max(j.asks.spent, spent)
+	j.asks.rows += a.read.rows
+	j.asks.bytes += a.read.bytes
+	r := &askRound{activation: a, job: j, questions: questions}
+	if j.asks.rounds > maxRounds {
 		c.metrics.bounds.Inc()
 		c.Log.Error("a step asks other entities too often", "method", j.method(), "rounds", maxRounds)
 		r.end(refusal("this needs too many internal queries; try again with the same request_id"))
 		return
 	}
-	r.stop = c.Scheduler.After(j.aside.until-c.Clock.Elapsed(), func() {
+	r.stop = c.Scheduler.After(j.asks.until-c.Clock.Elapsed(), func() {
 		r.end(refusal("an internal query took too long; try again with the same request_id"))
 	})
 	r.ask()
 }
 
-func (r *round) ask() {
-	c := r.box.core
+func (r *askRound) ask() {
+	c := r.activation.core
 	var inside []*entity.PendingAsk
 	for _, q := range r.questions {
 		if !q.To.IsExternal() {
@@ -146,7 +146,7 @@ func (r *round) ask() {
 	outside := len(r.questions) - len(inside)
 	r.open.Store(int32(outside + min(1, len(inside))))
 	if len(inside) > 0 {
-		c.ask(inside[0].Caller, forSteps, r.over.Load, func(refused *entity.Error) {
+		c.enqueueRead(inside[0].Caller, forSteps, r.over.Load, func(refused *entity.Error) {
 			if refused != nil {
 				r.stop()
 				r.end(refusal("the server is overloaded; try again with the same request_id"))
@@ -157,29 +157,29 @@ func (r *round) ask() {
 	}
 	for _, q := range r.questions {
 		if q.To.IsExternal() {
-			c.askOutside(q, r.answered)
+			c.askExternal(q, r.answered)
 		}
 	}
 }
 
 // answer runs the queries to entities, on the durable view.
-func (r *round) answer(questions []*entity.PendingAsk) {
-	c := r.box.core
+func (r *askRound) answer(questions []*entity.PendingAsk) {
+	c := r.activation.core
 	view, began := c.Storage.Snapshot(), c.Clock.Elapsed()
 	if c.Mutant.Is(mutant.UndurableAnswer) {
-		c.giveBack(view)
-		view = c.undurable(questions[0].To)
+		c.closeView(view)
+		view = c.dirtyView(questions[0].To)
 	}
-	defer c.giveBack(view)
+	defer c.closeView(view)
 	r.read.Reader = view
-	watch := &warden{of: c.Replica, began: began}
+	watch := &watchdog{replica: c.Replica, began: began}
 	defer watch.end()
 	out := c.Registry.Answer(&r.read, questions, entity.Env{
-		Now: c.Now(), SystemTime: c.Clock.Now(), Policy: c.policies[r.box.Ref().Tenant], Online: c.Online, Rooms: c.Rooms, LastWrite: c.written.last, Incarnation: c.Storage.Incarnation(),
+		Now: c.Now(), SystemTime: c.Clock.Now(), Policy: c.policies[r.activation.Ref().Tenant], Online: c.Online, Rooms: c.Rooms, LastWrite: c.lastWrites.last, Incarnation: c.Storage.Incarnation(),
 		Watchdog: watch,
 	})
 	if r.took = c.Clock.Elapsed() - began; r.took > slowStep {
-		c.efforts.count(r.job, c.policies[r.box.Ref().Tenant], r.took, began+r.took)
+		c.budgets.charge(r.job, c.policies[r.activation.Ref().Tenant], r.took, began+r.took)
 	}
 	if c.Answered != nil && out.Err == nil {
 		c.Answered(questions)
@@ -192,9 +192,9 @@ func (r *round) answer(questions []*entity.PendingAsk) {
 	r.answered()
 }
 
-// askOutside sends a question to another server. If there is no answer, the question gets
+// askExternal sends a question to another server. If there is no answer, the question gets
 // an error, and the Step that has asked decides what to do.
-func (c *Core) askOutside(q *entity.PendingAsk, done func()) {
+func (c *Core) askExternal(q *entity.PendingAsk, done func()) {
 	if c.Resolver == nil {
 		q.Answer(nil, entity.Errorf(entity.Overloaded, "no other server is configured that could answer"))
 		done()
@@ -204,7 +204,7 @@ func (c *Core) askOutside(q *entity.PendingAsk, done func()) {
 }
 
 // answered is called for each answer, and ends the round with the last one.
-func (r *round) answered() {
+func (r *askRound) answered() {
 	if r.open.Add(-1) == 0 {
 		r.stop()
 		r.end(nil)
@@ -217,16 +217,16 @@ func refusal(why string) *entity.Outcome {
 
 // end sends the job back to its entity, once: with all answers, or with a refusal. After a
 // refusal the Step is not run.
-func (r *round) end(refusal *entity.Outcome) {
+func (r *askRound) end(refusal *entity.Outcome) {
 	if !r.over.CompareAndSwap(false, true) {
 		return
 	}
-	a := r.job.aside
+	a := r.job.asks
 	if a.refusal = refusal; refusal == nil {
 		a.answers.Add(r.questions)
 		a.rows += r.read.rows
 		a.bytes += r.read.bytes
 		r.job.took += r.took
 	}
-	r.box.core.Scheduler.Send(r.box, r.job) // Without post: the box still counts the job.
+	r.activation.core.Scheduler.Send(r.activation, r.job) // Without post: the box still counts the job.
 }

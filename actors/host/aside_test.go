@@ -92,11 +92,11 @@ func TestACopyOfATellStaysBehindTheFirst(t *testing.T) {
 }
 
 func TestAnswersThatComeTooLateRefuseAndDoNothing(t *testing.T) {
-	n, o := newOffice(t)
+	n, o := newFakeConsumer(t)
 	n.doOn("phone", 1, Add("x"), Judge("word"), Add("x"))
 	n.doOn("phone", 1, Add("x"))
 	n.run()
-	n.pass(askFor - 1)
+	n.pass(askTimeout - 1)
 	n.run()
 	n.want("just before the end")
 	n.pass(1)
@@ -123,7 +123,7 @@ func TestAPoolThatDoesNotAnswerRefuses(t *testing.T) {
 	n := newNode(t)
 	n.doOn("phone", 1, Ask(2), Add("x"))
 	n.run()
-	n.pass(askFor)
+	n.pass(askTimeout)
 	n.run()
 	n.commit()
 	n.want("when nobody has answered", "phone overloaded", "flush")
@@ -276,7 +276,7 @@ func TestManyAskAtOnce(t *testing.T) {
 
 // Each of these calls waits for the one before it, so they come faster than they go.
 func TestCallsThatWaitForEachOtherLeaveRoomForOthersAndEnd(t *testing.T) {
-	n, _ := newOffice(t)
+	n, _ := newFakeConsumer(t)
 	for range n.MaxMailbox {
 		n.doOn("phone", 1, Judge("word"))
 		n.run()
@@ -287,7 +287,7 @@ func TestCallsThatWaitForEachOtherLeaveRoomForOthersAndEnd(t *testing.T) {
 		t.Errorf("another sender is not heard: %v", slices.Compact(n.heard))
 	}
 	for range 5 {
-		n.pass(askFor)
+		n.pass(askTimeout)
 		n.run()
 	}
 	if n.settle(); n.unreleased.Load() != 0 {
@@ -298,7 +298,7 @@ func TestCallsThatWaitForEachOtherLeaveRoomForOthersAndEnd(t *testing.T) {
 // A tell asks in the name of its caller, and the tells of others wait behind it.
 func TestAStepDoesNotWaitBehindTheQueriesOfItsCaller(t *testing.T) {
 	n := newNode(t)
-	for range maxLine {
+	for range maxLaneLength {
 		n.Submit(n.call(&LookRequest{CounterId: 2}), func(entity.Result) {})
 	}
 	n.doOn("phone", 1, Ask(2))

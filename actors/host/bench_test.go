@@ -10,16 +10,16 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// sink is a store that keeps nothing: what is measured is the host.
-type sink struct{ Store }
+// discardStore is a store that keeps nothing: what is measured is the host.
+type discardStore struct{ Store }
 
-func (*sink) Commit([]entity.Write) error { return nil }
+func (*discardStore) Commit([]entity.Write) error { return nil }
 
 // One message through the host, from Submit to its reply, over 1,000 entities
 // with 8 calls of each caller in flight.
 func BenchmarkHost(b *testing.B) {
 	const entities, callers, flight = 1000, 64, 8
-	c := newCity(b, nil, func(cfg *Config) { cfg.Storage, cfg.IdleAfter = &sink{}, time.Hour })
+	c := newHostFixture(b, nil, func(cfg *Config) { cfg.Storage, cfg.IdleAfter = &discardStore{}, time.Hour })
 	acts := []*Act{Say("a message of about fifty bytes, as people write them")}
 	var wave sync.WaitGroup
 	for i := range entities {

@@ -48,36 +48,36 @@ type CallResult struct {
 
 // SubmitWithID is Submit for a command in a cluster. Its result is in a bulletin, also if it is refused.
 func (c *Core) SubmitWithID(call *entity.Call, t CallID) {
-	j := &Job{call: call, ticket: t}
+	j := &Job{call: call, id: t}
 	if r, now := c.command(j); now {
-		c.push(call.To.Shard(), item{job: j, out: entity.Outcome{Reply: r.Reply, Err: r.Err}})
+		c.push(call.To.Shard(), commitItem{job: j, out: entity.Outcome{Reply: r.Reply, Err: r.Err}})
 	}
 }
 
 // Refuse answers a command that cannot be ordered.
 func (c *Core) Refuse(t CallID, why *entity.Error) {
-	c.push(0, item{job: &Job{ticket: t}, out: entity.Outcome{Err: why}})
+	c.push(0, commitItem{job: &Job{id: t}, out: entity.Outcome{Err: why}})
 }
 
-// share appends a group to the log. All groups before it are released.
-func (c *Core) share(g *Group, journaled bool) error {
-	b := &CommitResults{Revision: g.stamp, Journaled: journaled, Calls: make([]CallResult, 0, len(g.items))}
+// replicate appends a group to the log. All groups before it are released.
+func (c *Core) replicate(g *Group, journaled bool) error {
+	b := &CommitResults{Revision: g.revision, Journaled: journaled, Calls: make([]CallResult, 0, len(g.items))}
 	told := map[entity.Ref]bool{}
 	for i := range g.items {
 		it := &g.items[i]
 		n := CallResult{Events: it.out.Events}
-		if j := it.job; j != nil && (j.done != nil || j.ticket.Router != 0) {
-			n.ID, n.Done, n.Result = j.ticket, j.done, it.result()
+		if j := it.job; j != nil && (j.done != nil || j.id.Router != 0) {
+			n.ID, n.Done, n.Result = j.id, j.done, it.result()
 		}
-		if n.ID.Router != 0 && it.box != nil && it.box.Ref().Kind == pb.Kind_USER {
-			n.TellsPending, _ = c.outbox.awaits(it.box.Ref())
-			n.TellsPending = n.TellsPending || told[it.box.Ref()]
+		if n.ID.Router != 0 && it.activation != nil && it.activation.Ref().Kind == pb.Kind_USER {
+			n.TellsPending, _ = c.outbox.pendingFor(it.activation.Ref())
+			n.TellsPending = n.TellsPending || told[it.activation.Ref()]
 		}
 		if n.Done != nil || n.ID.Router != 0 || len(n.Events) > 0 {
 			b.Calls = append(b.Calls, n)
 		}
-		if it.box != nil && len(it.out.Writes) > 0 {
-			b.Written = append(b.Written, it.box.Ref().ID)
+		if it.activation != nil && len(it.out.Writes) > 0 {
+			b.Written = append(b.Written, it.activation.Ref().ID)
 		}
 		for _, t := range it.out.Tells {
 			told[t.Call.To] = true
@@ -86,13 +86,13 @@ func (c *Core) share(g *Group, journaled bool) error {
 	if len(g.writes) == 0 && len(b.Calls) == 0 {
 		return nil
 	}
-	return c.shared.Append(g.writes, b)
+	return c.replicatedLog.Append(g.writes, b)
 }
 
 // BeforeApply is called before the rows of a bulletin can be read.
 func (r *Replica) BeforeApply(b *CommitResults) {
 	for _, id := range b.Written {
-		r.written.note(id, b.Revision)
+		r.lastWrites.record(id, b.Revision)
 	}
 	if b.Journaled {
 		r.journaled.Store(b.Revision)
@@ -105,34 +105,34 @@ func (r *Replica) Publish(b *CommitResults) {
 		n := &b.Calls[i]
 		if n.Done != nil {
 			if n.TellsPending {
-				r.awaited.add(n.To, r.Clock.Elapsed())
+				r.recipients.add(n.To, r.Clock.Elapsed())
 			}
 			r.result(n.Done, n.Result)
 		}
-		r.announce(n.Events)
+		r.publishAll(n.Events)
 	}
-	r.awaited.age(r.Clock.Elapsed())
-	r.announced(b.Revision)
+	r.recipients.expire(r.Clock.Elapsed())
+	r.finishCommit(b.Revision)
 }
 
 // Signal passes on signals.
 func (r *Replica) Signal(signals []*entity.Event) {
-	r.announce(signals)
-	r.announced(0)
+	r.publishAll(signals)
+	r.finishCommit(0)
 }
 
-// awaited has the users for whom tells were on their way when a call of theirs was answered just now. A node that does
+// pendingRecipients has the users for whom tells were on their way when a call of theirs was answered just now. A node that does
 // not lead has no outbox, in which Welcome could look.
-type awaited struct {
+type pendingRecipients struct {
 	mu    sync.Mutex // guards what is below
 	since time.Duration
 	users map[entity.Ref]bool
 }
 
-// awaitedFor is how long they are kept. Welcome follows at once when a device is answered.
-const awaitedFor = time.Second
+// recipientTTL is how long they are kept. Welcome follows at once when a device is answered.
+const recipientTTL = time.Second
 
-func (a *awaited) add(user entity.Ref, now time.Duration) {
+func (a *pendingRecipients) add(user entity.Ref, now time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.users == nil {
@@ -141,17 +141,17 @@ func (a *awaited) add(user entity.Ref, now time.Duration) {
 	a.users[user] = true
 }
 
-func (a *awaited) has(user entity.Ref) bool {
+func (a *pendingRecipients) has(user entity.Ref) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.users[user]
 }
 
-// age is called between two bulletins.
-func (a *awaited) age(now time.Duration) {
+// expire is called between two bulletins.
+func (a *pendingRecipients) expire(now time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if now-a.since > awaitedFor {
+	if now-a.since > recipientTTL {
 		a.users = nil
 	}
 }

@@ -8,71 +8,71 @@ import (
 	"kith/actors/entity"
 )
 
-// A chore is an entity whose rows in the index have to be brought up to date.
-type chore struct {
-	ref     entity.Ref
-	news    entity.IndexDelta
-	since   time.Duration // when it was found, by Clock.Elapsed
-	changed uint64        // no change in the news is from an earlier commit
-	walked  bool          // it was found because the index is being built
-	stored  bool          // the index has a row with its news
-	done    bool
+// A indexJob is an entity whose rows in the index have to be brought up to date.
+type indexJob struct {
+	ref      entity.Ref
+	delta    entity.IndexDelta
+	since    time.Duration // when it was found, by Clock.Elapsed
+	changed  uint64        // no change in the news is from an earlier commit
+	backfill bool          // it was found because the index is being built
+	stored   bool          // the index has a row with its news
+	done     bool
 }
 
-// chores has what the index still has to do. Each tenant has two lines: one of chores that have not had a turn, most of
+// indexQueue has what the index still has to do. Each tenant has two lines: one of chores that have not had a turn, most of
 // which need only one, and one of those that need more. The line that has used least time comes next. So whoever floods
 // the index takes a share of it, and no more. The zero value is empty.
-type chores struct {
-	all     map[entity.Ref]*chore
-	lines   []*choreLine    // those that are not empty, or were not before the last turn
-	touched map[*chore]bool // since the last call of rows
+type indexQueue struct {
+	all     map[entity.Ref]*indexJob
+	lanes   []*indexLane       // those that are not empty, or were not before the last turn
+	touched map[*indexJob]bool // since the last call of rows
 }
 
-type choreLine struct {
+type indexLane struct {
 	tenant entity.Tenant
 	long   bool
 	spent  time.Duration
-	fifo[*chore]
+	fifo[*indexJob]
 }
 
 // maxChanges is the number of waiting changes from which a log is entered anew instead. 16,384: a row of 48 KiB.
 const maxChanges = 16 << 10
 
-// of returns the chore of an entity, whose news the caller will change.
-func (cs *chores) of(ref entity.Ref, now time.Duration) *chore {
-	if cs.all == nil {
-		cs.all, cs.touched = map[entity.Ref]*chore{}, map[*chore]bool{}
+// jobFor returns the chore of an entity, whose news the caller will change.
+func (q *indexQueue) jobFor(ref entity.Ref, now time.Duration) *indexJob {
+	if q.all == nil {
+		q.all, q.touched = map[entity.Ref]*indexJob{}, map[*indexJob]bool{}
 	}
-	ch := cs.all[ref]
-	if ch == nil {
-		ch = &chore{ref: ref, since: now}
-		cs.all[ref] = ch
-		cs.queue(ch, false)
+	job := q.all[ref]
+	if job == nil {
+		job = &indexJob{ref: ref, since: now}
+		q.all[ref] = job
+		q.queue(job, false)
 	}
-	cs.touched[ch] = true
-	return ch
+	q.touched[job] = true
+	return job
 }
 
 // queue puts a chore at the end of a line. A new line begins with the time of the one that has used least.
-func (cs *chores) queue(ch *chore, long bool) {
+func (q *indexQueue) queue(job *indexJob, long bool) {
 	var least time.Duration
-	for i, l := range cs.lines {
-		if l.tenant == ch.ref.Tenant && l.long == long {
-			l.push(ch)
+	for i, l := range q.lanes {
+		if l.tenant == job.ref.Tenant && l.long == long {
+			l.push(job)
 			return
 		}
 		if i == 0 || l.spent < least {
 			least = l.spent
 		}
 	}
-	l := &choreLine{tenant: ch.ref.Tenant, long: long, spent: least}
-	l.push(ch)
-	cs.lines = append(cs.lines, l)
+	l := &indexLane{tenant: job.ref.Tenant, long: long, spent: least}
+	l.push(job)
+	q.lanes = append(q.lanes, l)
 }
 
 // next takes the chore whose turn it is out of its line, or returns nil. The caller sets done, or queues it again.
-func (cs *chores) next() (first *choreLine, ch *chore) {
-	for _, l := range cs.lines {
+func (q *indexQueue) next() (first *indexLane, job *indexJob) {
+	for _, l := range q.lanes {
 		if l.len() > 0 && (first == nil || l.spent <= first.spent) {
 			first = l
 		}
@@ -80,40 +80,40 @@ func (cs *chores) next() (first *choreLine, ch *chore) {
 	if first == nil {
 		return nil, nil
 	}
-	ch = first.pop()
-	cs.touched[ch] = true
-	return first, ch
+	job = first.pop()
+	q.touched[job] = true
+	return first, job
 }
 
 // rows adds the writes that keep the chores in the index, and forgets those that are done.
-func (cs *chores) rows(writes []entity.Write) []entity.Write {
-	for ch := range cs.touched {
+func (q *indexQueue) rows(writes []entity.Write) []entity.Write {
+	for job := range q.touched {
 		switch {
-		case !ch.done:
-			writes, ch.stored = append(writes, entity.IndexDeltaRow(ch.ref, &ch.news)), true
+		case !job.done:
+			writes, job.stored = append(writes, entity.IndexDeltaRow(job.ref, &job.delta)), true
 			continue
-		case ch.stored:
-			writes = append(writes, entity.IndexDeltaRow(ch.ref, nil))
+		case job.stored:
+			writes = append(writes, entity.IndexDeltaRow(job.ref, nil))
 		}
-		delete(cs.all, ch.ref)
+		delete(q.all, job.ref)
 	}
-	clear(cs.touched)
-	cs.lines = slices.DeleteFunc(cs.lines, func(l *choreLine) bool { return l.len() == 0 })
+	clear(q.touched)
+	q.lanes = slices.DeleteFunc(q.lanes, func(l *indexLane) bool { return l.len() == 0 })
 	return writes
 }
 
-// survey returns when the oldest chore was found, at the latest now, and whether the index is being built with some.
-func (cs *chores) survey(now time.Duration) (oldest time.Duration, builds bool) {
-	for _, ch := range cs.all {
-		now, builds = min(now, ch.since), builds || ch.walked
+// status returns when the oldest chore was found, at the latest now, and whether the index is being built with some.
+func (q *indexQueue) status(now time.Duration) (oldest time.Duration, builds bool) {
+	for _, job := range q.all {
+		now, builds = min(now, job.since), builds || job.backfill
 	}
 	return now, builds
 }
 
 // changed reports whether a change up to a commit may still be waiting.
-func (cs *chores) changed(commit uint64) bool {
-	for _, ch := range cs.all {
-		if ch.changedBy(commit) {
+func (q *indexQueue) changed(commit uint64) bool {
+	for _, job := range q.all {
+		if job.changedBy(commit) {
 			return true
 		}
 	}
@@ -121,21 +121,21 @@ func (cs *chores) changed(commit uint64) bool {
 }
 
 // dropChanged returns the writes that delete the rows of all entities for which changed is true.
-func (cs *chores) dropChanged(commit uint64) (writes []entity.Write) {
-	for _, ch := range cs.all {
-		if ch.changedBy(commit) {
-			writes, cs.touched[ch] = append(writes, ch.drop()), true
+func (q *indexQueue) dropChanged(commit uint64) (writes []entity.Write) {
+	for _, job := range q.all {
+		if job.changedBy(commit) {
+			writes, q.touched[job] = append(writes, job.drop()), true
 		}
 	}
 	return writes
 }
 
-func (ch *chore) changedBy(commit uint64) bool {
-	return len(ch.news.Changes) > 0 && ch.changed <= commit
+func (job *indexJob) changedBy(commit uint64) bool {
+	return len(job.delta.Changes) > 0 && job.changed <= commit
 }
 
 // drop returns the write that deletes the entity's rows. From then on the chore is to enter its whole log.
-func (ch *chore) drop() entity.Write {
-	ch.news = entity.IndexDelta{Last: math.MaxUint64}
-	return entity.Unindex(ch.ref)
+func (job *indexJob) drop() entity.Write {
+	job.delta = entity.IndexDelta{Last: math.MaxUint64}
+	return entity.Unindex(job.ref)
 }

@@ -115,14 +115,14 @@ func TestAStartCountsOnOrAsks(t *testing.T) {
 		"after a reboot, a year behind": {off: time.Minute, wrong: -12 * month, reboots: true, behind: time.Minute, guesses: true},
 	} {
 		n := newNode(t)
-		n.witness.Boot = 1
+		n.clockStatus.Boot = 1
 		n.start()
 		n.wantTime("at first", n.wall)
 		n.pass(c.off)
 		right := n.wall
 		n.wall = n.wall.Add(c.wrong)
 		if c.reboots {
-			n.witness = ClockStatus{Boot: 2, Synced: c.synced}
+			n.clockStatus = ClockStatus{Boot: 2, Synced: c.synced}
 		}
 		n.config.TrustClock = c.right
 		n.start()
@@ -141,12 +141,12 @@ func TestTimeServersAreBelievedOnce(t *testing.T) {
 	n := newNode(t)
 	n.wantTime("at first", n.wall)
 	right := n.wall.AddDate(0, 2, 0)
-	n.wall, n.witness.Boot = right, 2
+	n.wall, n.clockStatus.Boot = right, 2
 	n.start()
 	if !n.ClockGuessed() {
 		t.Error("the time is known before they are found")
 	}
-	n.witness.Synced = true // A machine that starts gets its time late.
+	n.clockStatus.Synced = true // A machine that starts gets its time late.
 	n.Tick()
 	n.wantTime("when they were found", right)
 	if n.ClockGuessed() {
@@ -160,9 +160,9 @@ func TestTimeServersAreBelievedOnce(t *testing.T) {
 
 func TestAMachineThatSleptHasTheRightTime(t *testing.T) {
 	n := newNode(t)
-	n.witness.Boot = 1
+	n.clockStatus.Boot = 1
 	n.start()
-	n.wall, n.witness.Uptime = n.wall.Add(9*time.Hour), n.witness.Uptime+9*time.Hour
+	n.wall, n.clockStatus.Uptime = n.wall.Add(9*time.Hour), n.clockStatus.Uptime+9*time.Hour
 	n.Tick()
 	n.wantTime("in the morning", n.wall)
 	n.wantOff("in the morning", 0)
@@ -195,16 +195,16 @@ func TestWhatHappensWhileTheTimeIsBehindIsNotDeletedEarly(t *testing.T) {
 		"an operator":  {true, func(n *node) { n.AcceptClock() }},
 		"a restart":    {true, func(n *node) { n.start(); n.AcceptClock() }},
 		"a flag":       {true, func(n *node) { n.config.TrustClock = true; n.start(); n.config.TrustClock = false }},
-		"time servers": {false, func(n *node) { n.wall, n.witness.Synced = n.wall.Add(off), true; n.Tick() }},
+		"time servers": {false, func(n *node) { n.wall, n.clockStatus.Synced = n.wall.Add(off), true; n.Tick() }},
 	} {
 		n := newNode(t)
-		n.witness.Boot = 1
+		n.clockStatus.Boot = 1
 		n.keepChanges(aDay)
 		n.numbers(1, Note(1), Say("before"))
 		if c.knows {
 			n.wall = n.wall.Add(off)
 		}
-		n.witness = ClockStatus{Boot: 2}
+		n.clockStatus = ClockStatus{Boot: 2}
 		n.start()
 		n.pass(2 * time.Hour)
 		n.numbers(1, Note(1), Say("meanwhile"))

@@ -6,28 +6,28 @@ import (
 	"kith/actors/entity"
 )
 
-// An item is an outcome in the commit queue.
-type item struct {
-	box   *Activation // nil: writes that belong to no Step
-	job   *Job
-	out   entity.Outcome
-	at    int64 // the time that the Step saw; Unix milliseconds
-	bytes int   // of the rows in out
+// An commitItem is an outcome in the commit queue.
+type commitItem struct {
+	activation *Activation // nil: writes that belong to no Step
+	job        *Job
+	out        entity.Outcome
+	at         int64 // the time that the Step saw; Unix milliseconds
+	bytes      int   // of the rows in out
 
 	rowsRead, bytesRead int // from the store
 
-	gone  *entity.Tell // the writes remove this tell from the outbox
-	after func()       // called when the outcome has been released; may be nil
+	removedTell *entity.Tell // the writes remove this tell from the outbox
+	after       func()       // called when the outcome has been released; may be nil
 }
 
 // A Group is a number of outcomes that become durable together. It may not be used after
 // Release.
 type Group struct {
-	items  []item
-	writes []entity.Write
-	bytes  int
-	stamp  uint64 // of its commit; 0: it wrote nothing
-	shared bool   // it went to the log of a cluster
+	items    []commitItem
+	writes   []entity.Write
+	bytes    int
+	revision uint64 // of its commit; 0: it wrote nothing
+	shared   bool   // it went to the log of a cluster
 }
 
 // maxGroupBytes bounds a group, because its rows are in memory three times while it is
@@ -43,7 +43,7 @@ func bytesOf(writes []entity.Write) (n int) {
 }
 
 // add adds outcomes to the group until it is full, and returns how many.
-func (g *Group) add(queue []item) int {
+func (g *Group) add(queue []commitItem) int {
 	for i := range queue {
 		if g.bytes >= maxGroupBytes {
 			return i
@@ -100,50 +100,50 @@ func (c *Core) Take() *Group {
 // Sync stamps a group and makes it durable. A group without writes needs no fsync, because
 // everything before it is durable already. In a cluster its answers still go through the log.
 func (c *Core) Sync(g *Group) error {
-	stamp := c.stamp + 1
+	revision := c.revision + 1
 	for i := range g.items {
 		out := &g.items[i].out
-		if g.items[i].box != nil && len(out.Writes) > 0 {
-			c.written.note(g.items[i].box.Ref().ID, stamp)
+		if g.items[i].activation != nil && len(out.Writes) > 0 {
+			c.lastWrites.record(g.items[i].activation.Ref().ID, revision)
 		}
 		for j := range out.Writes {
-			out.Writes[j].SetRevision(stamp)
+			out.Writes[j].SetRevision(revision)
 		}
 		for _, e := range out.Events {
-			e.Revision = stamp
-			c.followers.note(e)
+			e.Revision = revision
+			c.consumers.record(e)
 		}
 		g.writes = append(g.writes, out.Writes...)
 	}
-	row, journaled := c.followers.journal.Row(stamp)
+	row, journaled := c.consumers.journal.Row(revision)
 	if len(g.writes) > 0 {
-		if c.stamp, g.stamp = stamp, stamp; journaled {
+		if c.revision, g.revision = revision, revision; journaled {
 			g.writes = append(g.writes, row)
 		}
-		g.writes = append(g.writes, entity.RevisionRow(stamp, c.moment()))
+		g.writes = append(g.writes, entity.RevisionRow(revision, c.commitMeta()))
 		c.metrics.groups.Observe(float64(len(g.items)))
 	}
-	switch g.shared = c.shared != nil; {
+	switch g.shared = c.replicatedLog != nil; {
 	case g.shared:
-		return c.share(g, journaled)
+		return c.replicate(g, journaled)
 	case len(g.writes) == 0:
 		return nil
 	case journaled:
-		c.journaled.Store(stamp)
+		c.journaled.Store(revision)
 	}
 	return c.Storage.Commit(g.writes)
 }
 
 // commit makes writes durable that belong to no group.
 func (c *Core) commit(writes []entity.Write) error {
-	if c.shared != nil {
-		return c.shared.Append(writes, &CommitResults{})
+	if c.replicatedLog != nil {
+		return c.replicatedLog.Append(writes, &CommitResults{})
 	}
 	return c.Storage.Commit(writes)
 }
 
 // result returns what the caller of an outcome gets.
-func (it *item) result() entity.Result {
+func (it *commitItem) result() entity.Result {
 	return entity.Result{
 		Reply: it.out.Reply, Err: it.out.Err, Rows: it.rowsRead + len(it.out.Writes), Bytes: it.bytesRead + it.bytes,
 		Written: it.bytes, Effects: len(it.out.Events) + len(it.out.Tells), Took: it.job.took,
@@ -157,8 +157,8 @@ func (c *Core) Release(g *Group) {
 	var signals []*entity.Event
 	for i := range g.items {
 		it := &g.items[i]
-		if it.box != nil {
-			it.box.durable.Store(it.out.Version)
+		if it.activation != nil {
+			it.activation.durable.Store(it.out.Version)
 		}
 		if it.job != nil && it.job.done != nil && !g.shared {
 			c.result(it.job.done, it.result())
@@ -168,8 +168,8 @@ func (c *Core) Release(g *Group) {
 		if c.outbox.released(it); g.shared {
 			signals = append(signals, it.out.Signals...)
 		} else {
-			c.announce(it.out.Events)
-			c.announce(it.out.Signals)
+			c.publishAll(it.out.Events)
+			c.publishAll(it.out.Signals)
 		}
 		c.timers.released(it)
 		for _, s := range it.out.Swept {
@@ -179,19 +179,19 @@ func (c *Core) Release(g *Group) {
 			it.after()
 		}
 		c.bytes.Add(-int64(it.bytes))
-		if it.box != nil {
+		if it.activation != nil {
 			c.unreleased.Add(-1)
 		}
 	}
 	if !g.shared {
-		c.announced(g.stamp)
+		c.finishCommit(g.revision)
 	} else if signals != nil {
-		c.shared.Signal(signals)
+		c.replicatedLog.Signal(signals)
 	}
-	if g.stamp != 0 {
-		c.followers.released(g.stamp)
+	if g.revision != 0 {
+		c.consumers.released(g.revision)
 	}
-	c.shed()
+	c.evict()
 	if cap(g.items) <= maxKeptGroup {
 		clear(g.items)
 		clear(g.writes)

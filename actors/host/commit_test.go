@@ -20,11 +20,11 @@ var (
 func TestNothingIsReleasedBeforeItIsDurable(t *testing.T) {
 	n := newNode(t)
 	a, b, c := n.sharing()
-	n.submitAs("first", "r", a, Say("x"), Pulse("p"))
+	n.submitAs("first", "r", a, Say("x"), Signal("p"))
 	n.submit("empty", b, Now())
 	n.submit("refused", c, Refuse(denied))
-	n.submitAs("repeat", "r", a, Say("x"), Pulse("p"))
-	n.submit("signal", b, Pulse("p"))
+	n.submitAs("repeat", "r", a, Say("x"), Signal("p"))
+	n.submit("signal", b, Signal("p"))
 	n.submit("panic", b, Panic("a bug"))
 	n.run()
 	n.want("after the Steps")
@@ -51,7 +51,7 @@ func TestOutcomesLeaveInStepOrderRepliesBeforeEvents(t *testing.T) {
 	n := newNode(t)
 	a, b, _ := n.sharing()
 	n.submitAs("1", "r", a, Say("x"))
-	n.submit("2", b, Say("x"), Pulse("p"), Note(1))
+	n.submit("2", b, Say("x"), Signal("p"), Note(1))
 	n.submit("3", a, Refuse(denied))
 	n.submitAs("4", "r", a, Say("x"))
 	n.submitAs("5", "r", a, Say("another body"))
@@ -132,12 +132,12 @@ func TestAGroupWithoutWritesIsNotCommitted(t *testing.T) {
 	n.settle()
 	commits := n.commits
 	view := n.store.Snapshot()
-	stamp, at, err := entity.ReadRevision(view)
-	if err != nil || stamp != 1 || !at.At.Equal(n.wall) {
-		t.Errorf("stamp %d of %v, %v; want 1 of %v", stamp, at.At, err, n.wall)
+	revision, at, err := entity.ReadRevision(view)
+	if err != nil || revision != 1 || !at.At.Equal(n.wall) {
+		t.Errorf("stamp %d of %v, %v; want 1 of %v", revision, at.At, err, n.wall)
 	}
 	n.heard = nil
-	n.submit("empty", 1, Now(), Pulse("p"))
+	n.submit("empty", 1, Now(), Signal("p"))
 	n.submit("refused", 2, Refuse(denied))
 	n.settle()
 	if n.commits != commits {
@@ -155,7 +155,7 @@ func TestAGroupWithoutWritesIsNotCommitted(t *testing.T) {
 // The stamp is the commit's, in commit order, and goes on after a restart.
 func TestStampsGrowWithCommits(t *testing.T) {
 	n := newNode(t)
-	var stamps []uint64
+	var revisions []uint64
 	for range 2 {
 		for range 2 {
 			n.submit("x", 1, Say("x"))
@@ -167,13 +167,13 @@ func TestStampsGrowWithCommits(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, it := range g.items {
-				stamps = append(stamps, it.out.Events[0].Revision)
+				revisions = append(revisions, it.out.Events[0].Revision)
 			}
 			n.Release(g)
 		}
 		n.start()
 	}
-	n.wantNumbers("stamps", stamps, 1, 1, 2, 2, 3, 3, 4, 4)
+	n.wantNumbers("stamps", revisions, 1, 1, 2, 2, 3, 3, 4, 4)
 	var page entity.Page
 	n.Replay(n.caller("acme", "ann"), nil, entity.Conversation(n.tenant("acme"), 1), 0, 9, func(p entity.Page) { page = p })
 	n.answer()

@@ -13,33 +13,33 @@ import (
 
 // result calls done with the result of a call.
 func (r *Replica) result(done func(entity.Result), result entity.Result) {
-	defer r.contain()
+	defer r.recoverCallback()
 	done(result)
 }
 
 // reply runs a question from the pool, or refuses it.
 func (r *Replica) reply(answer func(refusal *entity.Error), refusal *entity.Error) {
-	defer r.entered.Add(-1)
-	defer r.contain()
+	defer r.inFlight.Add(-1)
+	defer r.recoverCallback()
 	answer(refusal)
 }
 
 // publish passes an event or a signal to the listener.
 func (r *Replica) publish(e *entity.Event) {
-	defer r.contain()
+	defer r.recoverCallback()
 	r.Listener.Published(e)
 }
 
 // flush tells the listener that a group is complete.
 func (r *Replica) flush() {
-	defer r.contain()
+	defer r.recoverCallback()
 	r.Listener.Released()
 }
 
-// contain recovers a panic of the function that defers it. The value may contain the text
+// recoverCallback recovers a panic of the function that defers it. The value may contain the text
 // of a message, so only its type is logged.
-func (r *Replica) contain() {
-	if !r.contains {
+func (r *Replica) recoverCallback() {
+	if !r.recoversPanics {
 		return
 	}
 	if p := recover(); p != nil {

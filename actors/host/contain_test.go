@@ -8,16 +8,16 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// panicky panics at everything that it is told.
-type panicky struct{}
+// panickingListener panics at everything that it is told.
+type panickingListener struct{}
 
-func (panicky) Published(*entity.Event) { panic("published") }
-func (panicky) Released()               { panic("released") }
+func (panickingListener) Published(*entity.Event) { panic("published") }
+func (panickingListener) Released()               { panic("released") }
 
 // Whoever panics at what they are told harms nobody else: the node answers on, and
 // counts nothing as under way that is not.
 func TestWhoeverPanicsHarmsNobodyElse(t *testing.T) {
-	c := newCity(t, panicky{})
+	c := newHostFixture(t, panickingListener{})
 	defer c.stop()
 	ref := entity.Conversation(c.caller("ann").Tenant, 1)
 	ask := func(call *entity.Call, then func()) {

@@ -39,11 +39,11 @@ type Clock interface {
 // A Scheduler decides when work runs. Each of its methods returns at once.
 type Scheduler interface {
 	// Spawn prepares to run the jobs of a box.
-	Spawn(b *Activation)
+	Spawn(a *Activation)
 	// Send runs b.Run(j) later. The jobs of a box run one at a time, in order.
-	Send(b *Activation, j *Job)
+	Send(a *Activation, j *Job)
 	// Stop removes a box that has no jobs left.
-	Stop(b *Activation)
+	Stop(a *Activation)
 	// Wake makes Take, Sync and Release run soon.
 	Wake()
 	// Query runs f soon, on another goroutine. It returns false if it will not run f,
@@ -149,7 +149,7 @@ type Config struct {
 
 	// Observe, if set, receives every outcome before it is durable. The simulation compares
 	// it with that of its model. Writes that belong to no Step have no box and no job.
-	Observe func(b *Activation, j *Job, turn entity.Env, out *entity.Outcome)
+	Observe func(a *Activation, j *Job, env entity.Env, out *entity.Outcome)
 
 	// Answered, if set, receives the answers that a Step has just got from other entities.
 	// It is for the simulation, too.
@@ -163,7 +163,7 @@ type Config struct {
 const (
 	defaultMaxMailbox     = 1024
 	defaultMaxUnreleased  = 65536
-	defaultMaxChores      = 256 << 10
+	defaultMaxIndexJobs   = 256 << 10
 	defaultMaxLoadedBytes = 1 << 30
 	defaultIdleAfter      = 5 * time.Minute
 	defaultBriefAfter     = 500 * time.Millisecond
@@ -178,34 +178,34 @@ type Core struct {
 	*Replica
 	Scheduler Scheduler
 
-	shared ReplicatedLog // nil: this is the only node, and commits go straight to the store; the committer's
-	ended  atomic.Bool
+	replicatedLog ReplicatedLog // nil: this is the only node, and commits go straight to the store; the committer's
+	ended         atomic.Bool
 
 	shards     [entity.Shards]shard
 	dirty      atomic.Uint64 // a bit for each shard whose queue is not empty
 	unreleased atomic.Int64  // jobs accepted and not yet released
 	bytes      atomic.Int64  // of rows that wait to become durable
 	loaded     atomic.Int64  // the sum of the boxes' bytes
-	stamp      uint64        // of the last commit; the committer's
+	revision   uint64        // of the last commit; the committer's
 	firstShard int           // with which the next group begins; the committer's
 	groups     sync.Pool     // of *Group
 	outbox     outbox
-	followers  followers
-	tails      tails
-	inspecting sync.Mutex // held while an inspection is recorded
-	timers     timers
-	sweeps     sweeps
-	paces      paces
-	efforts    efforts
+	consumers  consumerSet
+	tails      tailSet
+	auditMu    sync.Mutex // held while an inspection is recorded
+	timers     timerRunner
+	sweeper    sweeper
+	throttle   throttle
+	budgets    timeBudgets
 	unknown    sync.Map // the names of unknown methods for which commands are waiting
 }
 
 // A shard is a slice of the entities and their commit queue.
 type shard struct {
-	mu    sync.Mutex // guards what is below; held for a few instructions
-	boxes map[entity.Ref]*Activation
-	byUse list.List // of the boxes, the least recently used first
-	queue []item
+	mu          sync.Mutex // guards what is below; held for a few instructions
+	activations map[entity.Ref]*Activation
+	lru         list.List // of the boxes, the least recently used first
+	queue       []commitItem
 }
 
 // NewCore opens a node on a store: it numbers new tenants and finds the tells that were
@@ -220,25 +220,25 @@ func NewCore(cfg Config) (*Core, error) {
 
 // NewCore begins to run the entities where the last commit has left them. With a log, the replica must have all its entries.
 func (r *Replica) NewCore(s Scheduler, log ReplicatedLog) (*Core, error) {
-	c := &Core{Replica: r, Scheduler: s, shared: log}
-	c.outbox.core, c.timers.core, c.sweeps.core = c, c, c
-	c.timers.waiting.Store(r.TimersPaused)
+	c := &Core{Replica: r, Scheduler: s, replicatedLog: log}
+	c.outbox.core, c.timers.core, c.sweeper.core = c, c, c
+	c.timers.paused.Store(r.TimersPaused)
 	for i := range c.shards {
-		c.shards[i].boxes = map[entity.Ref]*Activation{}
+		c.shards[i].activations = map[entity.Ref]*Activation{}
 	}
 	view := r.Storage.Snapshot()
-	defer c.giveBack(view)
-	stamp, last, err := entity.ReadRevision(view)
+	defer c.closeView(view)
+	revision, last, err := entity.ReadRevision(view)
 	if err != nil {
 		return nil, fmt.Errorf("read the last commit: %w", err)
 	}
-	if c.stamp = stamp; log != nil {
+	if c.revision = revision; log != nil {
 		c.time.takeOver(last)
 	}
 	if last.Refiring || last.At.Sub(c.Now()) > maxLate {
-		c.timers.recall()
+		c.timers.refireAll()
 	}
-	if err := errors.Join(c.follow(view, last), c.resume(view), c.sweeps.start(view)); err != nil {
+	if err := errors.Join(c.startConsumers(view, last), c.resumeOutbox(view), c.sweeper.start(view)); err != nil {
 		c.End()
 		return c, err
 	}
@@ -272,7 +272,7 @@ func (c *Core) command(j *Job) (r entity.Result, now bool) {
 	if c.policyOf(call) == nil {
 		return entity.Result{Err: errNoTenant}, true
 	}
-	if call.Method.Pace != 0 && !c.paces.take(call, c.Clock.Elapsed()) {
+	if call.Method.Pace != 0 && !c.throttle.take(call, c.Clock.Elapsed()) {
 		return entity.Result{Reply: call.Method.NewReply()}, true
 	}
 	switch {
@@ -285,7 +285,7 @@ func (c *Core) command(j *Job) (r entity.Result, now bool) {
 	default:
 		return r, false
 	}
-	c.paces.giveBack(call)
+	c.throttle.refund(call)
 	return r, true
 }
 
@@ -302,25 +302,25 @@ func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 	}
 	s := &c.shards[ref.Shard()]
 	s.mu.Lock()
-	b := s.boxes[ref]
-	if b == nil {
-		b = &Activation{core: c}
-		b.memory = entity.NewMemory(ref, b.openView)
-		b.memory.Mutant = c.Mutant
-		s.boxes[ref], b.place = b, s.byUse.PushBack(b)
-		c.Scheduler.Spawn(b)
+	a := s.activations[ref]
+	if a == nil {
+		a = &Activation{core: c}
+		a.memory = entity.NewMemory(ref, a.openView)
+		a.memory.Mutant = c.Mutant
+		s.activations[ref], a.lruEntry = a, s.lru.PushBack(a)
+		c.Scheduler.Spawn(a)
 		c.metrics.entities.Inc()
 	}
-	if bound > 0 && b.calls >= bound {
+	if bound > 0 && a.calls >= bound {
 		s.mu.Unlock()
 		return false
 	}
-	b.queued++
+	a.queued++
 	if j.call != nil {
-		b.calls++
+		a.calls++
 	}
 	c.unreleased.Add(1)
-	c.Scheduler.Send(b, j)
+	c.Scheduler.Send(a, j)
 	s.mu.Unlock()
 	return true
 }
@@ -329,7 +329,7 @@ func (c *Core) post(ref entity.Ref, j *Job, bound int) bool {
 // answered.
 func (c *Core) Idle() bool {
 	// The order matters: a call is added to unreleased before it is removed from entered.
-	return c.entered.Load() == 0 && c.unreleased.Load() == 0
+	return c.inFlight.Load() == 0 && c.unreleased.Load() == 0
 }
 
 func (c *Core) full() bool {

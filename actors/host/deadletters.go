@@ -10,7 +10,7 @@ import (
 // how many there are in all.
 func (r *Replica) DeadLetters(limit int) (first []entity.DeadLetter, all int, err error) {
 	view := r.Storage.Snapshot()
-	defer r.giveBack(view)
+	defer r.closeView(view)
 	add := func(p entity.DeadLetter) bool {
 		if all++; len(first) < limit {
 			first = append(first, p)
@@ -31,7 +31,7 @@ func (r *Replica) DeadLetters(limit int) (first []entity.DeadLetter, all int, er
 // CountDeadLetters counts the dead letters, up to a limit. Unlike DeadLetters it reads nothing else.
 func (r *Replica) CountDeadLetters(most int) (n int, err error) {
 	view := r.Storage.Snapshot()
-	defer r.giveBack(view)
+	defer r.closeView(view)
 	for shard := uint16(0); shard < entity.Shards && n < most && err == nil; shard++ {
 		err = entity.ReadDeadLetters(view, shard, func(entity.DeadLetter) bool {
 			n++
@@ -43,8 +43,8 @@ func (r *Replica) CountDeadLetters(most int) (n int, err error) {
 
 // PendingEvents returns the first event of each entity that a follower still has to handle for a tenant. With
 // hurry they are tried now, instead of after their delays.
-func (c *Core) PendingEvents(follower string, tenant entity.Tenant, hurry bool) (first []entity.JournalEntry) {
-	to, o := c.Registry.Consumer(follower).To(tenant), &c.outbox
+func (c *Core) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) (first []entity.JournalEntry) {
+	to, o := c.Registry.Consumer(consumer).To(tenant), &c.outbox
 	var retries []func()
 	o.mu.Lock()
 	for of, q := range o.pairs {

@@ -15,7 +15,7 @@ func TestSlowStepsCountAgainstTheirCallerAtOnce(t *testing.T) {
 		usual, _ := policy.Profile("kaliu")
 		n := newNode(t, func(c *Config) { c.Tenants["acme"] = &usual })
 		n.Observe = func(_ *Activation, j *Job, _ entity.Env, out *entity.Outcome) {
-			if j != nil && !j.forget && j.IsTell() == told && out.Err == nil {
+			if j != nil && !j.clearsInbox && j.IsTell() == told && out.Err == nil {
 				n.elapsed += time.Second
 			}
 		}
@@ -33,7 +33,7 @@ func TestSlowStepsCountAgainstTheirCallerAtOnce(t *testing.T) {
 			return is
 		}
 		got := []bool{refused(n.call(telling)), refused(n.call(&DoRequest{CounterId: 3, Acts: []*Act{To(4, Add("a"))}})), refused(n.callBy(n.caller("acme", "other"), telling))}
-		n.pass(maxRest)
+		n.pass(maxPenalty)
 		if got = append(got, refused(n.call(telling))); !slices.Equal(got, want) {
 			t.Errorf("slow tells: %t. Another tell, one elsewhere, that of another person and a later one are refused: %v, want %v", told, got, want)
 		}

@@ -10,15 +10,15 @@ import (
 // caller's run at a time, and the calls of others do not wait behind all the rest. The tells of a pair go one at a time, so the
 // first one runs in the turn of anybody who waits behind it.
 
-// A flood has the tells of one caller that are running, and the pairs whose first tell waits for these.
-type flood struct {
-	of      entity.Ref
+// A callerTells has the tells of one caller that are running, and the pairs whose first tell waits for these.
+type callerTells struct {
+	caller  entity.Ref
 	running int
 	waiting []*pairQueue // the oldest first; some may have been let through since
 }
 
-// defaultMaxTellsOfOne is 256: if their entities have to be loaded, they take a tenth of a second.
-const defaultMaxTellsOfOne = 256
+// defaultMaxTellsPerCaller is 256: if their entities have to be loaded, they take a tenth of a second.
+const defaultMaxTellsPerCaller = 256
 
 // maxCallers bounds the callers that a pair remembers. Beyond it, it forgets the one with the largest flood.
 const maxCallers = 8
@@ -44,10 +44,10 @@ func (o *outbox) start(q *pairQueue) bool {
 
 // startAs is start for the turns of one caller.
 func (o *outbox) startAs(q *pairQueue, by entity.Ref) bool {
-	f := o.floods[by]
+	f := o.callers[by]
 	if f == nil {
-		f = &flood{of: by}
-		o.floods[by] = f
+		f = &callerTells{caller: by}
+		o.callers[by] = f
 	}
 	if q.held = f.running >= o.core.MaxTellsPerCaller; q.held {
 		f.waiting = append(f.waiting, q)
@@ -65,7 +65,7 @@ func (o *outbox) join(q *pairQueue, t *entity.Tell) *entity.Tell {
 		return nil
 	}
 	if len(q.callers) == maxCallers {
-		most := slices.MaxFunc(q.callers, func(a, b entity.Ref) int { return o.floods[a].size() - o.floods[b].size() })
+		most := slices.MaxFunc(q.callers, func(a, b entity.Ref) int { return o.callers[a].size() - o.callers[b].size() })
 		q.callers = slices.DeleteFunc(q.callers, func(c entity.Ref) bool { return c == most })
 	}
 	if q.callers = append(q.callers, by); q.held && o.startAs(q, by) {
@@ -74,21 +74,21 @@ func (o *outbox) join(q *pairQueue, t *entity.Tell) *entity.Tell {
 	return nil
 }
 
-func (f *flood) size() int {
+func (f *callerTells) size() int {
 	if f == nil {
 		return 0
 	}
 	return f.running + len(f.waiting)
 }
 
-// ran ends the turn of a tell, and begins the next one of its caller.
-func (o *outbox) ran(t *entity.Tell) {
-	if next := o.nextOfFlood(t); next != nil {
+// finishTurn ends the turn of a tell, and begins the next one of its caller.
+func (o *outbox) finishTurn(t *entity.Tell) {
+	if next := o.nextOfCaller(t); next != nil {
 		o.post(next)
 	}
 }
 
-func (o *outbox) nextOfFlood(t *entity.Tell) *entity.Tell {
+func (o *outbox) nextOfCaller(t *entity.Tell) *entity.Tell {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	q := o.pairs[pairOf(t)]
@@ -99,26 +99,26 @@ func (o *outbox) nextOfFlood(t *entity.Tell) *entity.Tell {
 	q.runsIn = nil
 	for f.running--; len(f.waiting) > 0 && f.running < o.core.MaxTellsPerCaller; {
 		next := f.waiting[0]
-		if f.waiting[0], f.waiting = nil, f.waiting[1:]; next.held && o.startAs(next, f.of) {
+		if f.waiting[0], f.waiting = nil, f.waiting[1:]; next.held && o.startAs(next, f.caller) {
 			return next.tells[0]
 		}
 	}
 	if f.running == 0 {
-		delete(o.floods, f.of)
+		delete(o.callers, f.caller)
 	}
 	return nil
 }
 
-// countLong notes a change of whether a pair has more tells in the store than in memory. o.mu is held.
-func (o *outbox) countLong(of pair, was, is bool) {
+// countSpilled notes a change of whether a pair has more tells in the store than in memory. o.mu is held.
+func (o *outbox) countSpilled(of pair, was, is bool) {
 	switch {
 	case was == is || of.to.IsExternal():
 	case is:
-		o.long[of.from]++
-	case o.long[of.from] == 1:
-		delete(o.long, of.from)
+		o.spilled[of.from]++
+	case o.spilled[of.from] == 1:
+		delete(o.spilled, of.from)
 	default:
-		o.long[of.from]--
+		o.spilled[of.from]--
 	}
 }
 
@@ -126,5 +126,5 @@ func (o *outbox) countLong(of pair, was, is bool) {
 func (o *outbox) behind(from entity.Ref) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.long[from] > 0
+	return o.spilled[from] > 0
 }

@@ -23,16 +23,16 @@ func flooded(t *testing.T) *node {
 func TestFewTellsOfOneCallerRunAtATime(t *testing.T) {
 	n := flooded(t)
 	for range 5 {
-		if len(n.turns) < 2 || n.outbox.floods[n.call(&DoRequest{CounterId: 1}).Caller.Ref()].running != 2 {
-			t.Fatalf("%d jobs, and the floods %v", len(n.turns), n.outbox.floods)
+		if len(n.turns) < 2 || n.outbox.callers[n.call(&DoRequest{CounterId: 1}).Caller.Ref()].running != 2 {
+			t.Fatalf("%d jobs, and the floods %v", len(n.turns), n.outbox.callers)
 		}
 		n.run()
 		n.commit()
 	}
 	n.settle()
 	n.wantNumbers("the last", n.numbers(19, Get("a")), 1)
-	if len(n.outbox.floods) != 0 || n.PendingTells() != 0 {
-		t.Errorf("%d floods and %d tells are left", len(n.outbox.floods), n.PendingTells())
+	if len(n.outbox.callers) != 0 || n.PendingTells() != 0 {
+		t.Errorf("%d floods and %d tells are left", len(n.outbox.callers), n.PendingTells())
 	}
 }
 
@@ -68,8 +68,8 @@ func TestTwoWhoShareTheirPairsHaveOnlyTheTurnsOfTwo(t *testing.T) {
 	if n.turns = append(stuck, n.turns...); len(n.turns) != 4 {
 		t.Errorf("%d tells run, want two for each", len(n.turns))
 	}
-	if n.settle(); len(n.outbox.floods) != 0 || n.PendingTells() != 0 {
-		t.Errorf("%d floods and %d tells are left", len(n.outbox.floods), n.PendingTells())
+	if n.settle(); len(n.outbox.callers) != 0 || n.PendingTells() != 0 {
+		t.Errorf("%d floods and %d tells are left", len(n.outbox.callers), n.PendingTells())
 	}
 	n.wantNumbers("the last", n.numbers(19, Get("a")), 2)
 }

@@ -12,59 +12,59 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// An office handles events and answers questions when the test says so.
-type office struct {
+// An fakeConsumer handles events and answers questions when the test says so.
+type fakeConsumer struct {
 	asked []string // events, in the order in which they came: "counter/seq"
-	open  []handling
+	open  []pendingEvent
 
-	questions []appeal // that nobody has answered
+	questions []externalAsk // that nobody has answered
 }
 
-type handling struct {
+type pendingEvent struct {
 	entity.JournalEntry
 	done func(error)
 }
 
-func (o *office) Wants(entity.Tenant) bool { return true }
+func (o *fakeConsumer) Wants(entity.Tenant) bool { return true }
 
-func (o *office) Handle(e entity.JournalEntry, done func(error)) {
+func (o *fakeConsumer) Handle(e entity.JournalEntry, done func(error)) {
 	o.asked = append(o.asked, fmt.Sprint(e.Ref.ID, "/", e.Seq))
-	o.open = append(o.open, handling{e, done})
+	o.open = append(o.open, pendingEvent{e, done})
 }
 
-func (o *office) Answer(q *entity.PendingAsk, done func()) {
-	o.questions = append(o.questions, appeal{q, done})
+func (o *fakeConsumer) Answer(q *entity.PendingAsk, done func()) {
+	o.questions = append(o.questions, externalAsk{q, done})
 }
 
 // judge answers the question that is open longest.
-func (o *office) judge(verdict string, err *entity.Error) {
+func (o *fakeConsumer) judge(verdict string, err *entity.Error) {
 	a := o.questions[0]
 	o.questions = o.questions[1:]
 	a.Answer(&JudgeResponse{Verdict: verdict}, err)
 	a.done()
 }
 
-// An appeal is a question to the outside.
-type appeal struct {
+// An externalAsk is a question to the outside.
+type externalAsk struct {
 	*entity.PendingAsk
 	done func()
 }
 
 // finish ends the handling that is open longest.
-func (o *office) finish(err error) {
+func (o *fakeConsumer) finish(err error) {
 	h := o.open[0]
 	o.open = o.open[1:]
 	h.done(err)
 }
 
-// newOffice is a node with an office, which follows what counters say.
-func newOffice(t *testing.T) (*node, *office) {
+// newFakeConsumer is a node with an office, which follows what counters say.
+func newFakeConsumer(t *testing.T) (*node, *fakeConsumer) {
 	t.Helper()
-	o := &office{}
+	o := &fakeConsumer{}
 	return newNode(t, func(c *Config) { c.Consumers, c.Resolver = map[string]Consumer{"clerk": o}, o }), o
 }
 
-func (o *office) want(t *testing.T, what string, want ...string) {
+func (o *fakeConsumer) want(t *testing.T, what string, want ...string) {
 	t.Helper()
 	if !slices.Equal(o.asked, want) {
 		t.Errorf("%s: asked for %q, want %q", what, o.asked, want)
@@ -85,7 +85,7 @@ func (n *node) wantJournal(what string, want int) {
 }
 
 func TestTheEventsOfAnEntityAreHandledInOrderOneAtATime(t *testing.T) {
-	n, o := newOffice(t)
+	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Note(1), Say("bread"))
 	n.submit("b", 2, Say("tea"))
 	n.run()
@@ -118,7 +118,7 @@ func TestWithoutFollowersTheJournalIsEmpty(t *testing.T) {
 	n.submit("a", 1, Say("x"))
 	n.settle()
 	n.wantJournal("without followers", 0)
-	o := &office{}
+	o := &fakeConsumer{}
 	n.config.Consumers = map[string]Consumer{"clerk": o}
 	n.start()
 	n.submit("a", 1, Say("y"))
@@ -133,7 +133,7 @@ func TestWithoutFollowersTheJournalIsEmpty(t *testing.T) {
 }
 
 func TestAnEventThatFailsIsTriedAgainBeforeTheNextAndTheOthersGoOn(t *testing.T) {
-	n, o := newOffice(t)
+	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Say("bread"))
 	n.settle()
 	for i := range 16 {
@@ -172,13 +172,13 @@ func TestAnEventThatFailsIsTriedAgainBeforeTheNextAndTheOthersGoOn(t *testing.T)
 }
 
 func TestAHurriedEventIsTriedAtOnceAndNotAgainAfterItsDelay(t *testing.T) {
-	n, o := newOffice(t)
+	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"))
 	n.settle()
 	o.finish(errBusy)
 	n.settle()
 	tenant, _ := n.Tenant("acme")
-	name := n.followers.all[0].Name
+	name := n.consumers.all[0].Name
 	if mine, others := n.PendingEvents(name, tenant, false), n.PendingEvents(name, tenant+1, true); len(mine) != 1 || len(others) != 0 {
 		t.Errorf("owed: %v, and to another tenant %v", mine, others)
 	}
@@ -193,7 +193,7 @@ func TestAHurriedEventIsTriedAtOnceAndNotAgainAfterItsDelay(t *testing.T) {
 }
 
 func TestAnEventIsGivenUpWhenItIsTooOldAndCanBeReplayed(t *testing.T) {
-	n, o := newOffice(t)
+	n, o := newFakeConsumer(t)
 	giveUp := TaskGiveUp.Of(n.config.Tenants["acme"])
 	n.submit("a", 1, Say("milk"), Say("bread"))
 	n.settle()
@@ -226,7 +226,7 @@ func TestAnEventIsGivenUpWhenItIsTooOldAndCanBeReplayed(t *testing.T) {
 
 // What was not handled when the power went comes again, and so does what was handled just before.
 func TestAFollowerGoesOnAfterARestart(t *testing.T) {
-	n, o := newOffice(t)
+	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Say("bread"))
 	n.submit("b", 2, Say("tea"))
 	n.settle()
@@ -251,7 +251,7 @@ func TestAFollowerGoesOnAfterARestart(t *testing.T) {
 
 // A server may be off for longer than an event is retried. Each event still gets an attempt.
 func TestAFollowerThatIsAWeekBehindGetsEverything(t *testing.T) {
-	n, o := newOffice(t)
+	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Say("bread"))
 	n.run()
 	n.commit()
@@ -269,7 +269,7 @@ func TestAFollowerThatIsAWeekBehindGetsEverything(t *testing.T) {
 }
 
 func TestEventsWaitForTheirFollower(t *testing.T) {
-	n, o := newOffice(t)
+	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"))
 	n.settle()
 	o.finish(errBusy)
@@ -290,7 +290,7 @@ func TestEventsWaitForTheirFollower(t *testing.T) {
 
 // An answer that takes an hour delays only the events of its entity.
 func TestAnEventThatTakesLongHoldsUpNobody(t *testing.T) {
-	n, o := newOffice(t)
+	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Say("bread"))
 	n.submit("b", 2, Say("tea"))
 	n.settle()
@@ -330,22 +330,22 @@ func TestAnEventThatTakesLongHoldsUpNobody(t *testing.T) {
 	n.wantRows("in the end", 0, 0, 0)
 }
 
-// A clumsy office panics at one event.
-type clumsy struct {
-	*office
+// A panickingConsumer office panics at one event.
+type panickingConsumer struct {
+	*fakeConsumer
 	at uint64
 }
 
-func (c clumsy) Handle(e entity.JournalEntry, done func(error)) {
-	c.office.Handle(e, done)
+func (c panickingConsumer) Handle(e entity.JournalEntry, done func(error)) {
+	c.fakeConsumer.Handle(e, done)
 	if e.Seq == c.at {
 		panic("it has a bug")
 	}
 }
 
 func TestAnEventAtWhichAFollowerPanicsBecomesADeadLetter(t *testing.T) {
-	o := &office{}
-	n := newNode(t, func(c *Config) { c.Consumers = map[string]Consumer{"clerk": clumsy{o, 2}} })
+	o := &fakeConsumer{}
+	n := newNode(t, func(c *Config) { c.Consumers = map[string]Consumer{"clerk": panickingConsumer{o, 2}} })
 	n.submit("a", 1, Say("milk"), Say("bread"), Say("salt"))
 	n.settle()
 	o.finish(nil)
@@ -360,7 +360,7 @@ func TestAnEventAtWhichAFollowerPanicsBecomesADeadLetter(t *testing.T) {
 
 // While one event fails, thousands that follow it wait in the store.
 func TestThousandsOfEventsAreNotInMemoryAndAllHandledInOrder(t *testing.T) {
-	n, o := newOffice(t)
+	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("first"))
 	n.settle()
 	o.finish(errBusy)
@@ -401,11 +401,11 @@ func (n *node) inMemory() (most int) {
 }
 
 func TestADamagedRowHoldsTheJournalForThreeDays(t *testing.T) {
-	n, o := newOffice(t)
+	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("lost"))
 	n.run()
 	n.commit()
-	if err := n.store.Commit([]entity.Write{{Key: entity.DropJournal(n.stamp - 1).End, Val: []byte{0xFF}}}); err != nil {
+	if err := n.store.Commit([]entity.Write{{Key: entity.DropJournal(n.revision - 1).End, Val: []byte{0xFF}}}); err != nil {
 		t.Fatal(err)
 	}
 	n.submit("b", 2, Say("waits"))
@@ -416,7 +416,7 @@ func TestADamagedRowHoldsTheJournalForThreeDays(t *testing.T) {
 		o.want(t, "at first")
 		n.pass(aDay)
 	}
-	if behind := n.followers.all[0].behind(); behind < 2 {
+	if behind := n.consumers.all[0].behind(); behind < 2 {
 		t.Errorf("the metric says that it is %v commits behind, want at least 2", behind)
 	}
 	n.tick()
@@ -428,7 +428,7 @@ func TestADamagedRowHoldsTheJournalForThreeDays(t *testing.T) {
 }
 
 func TestAFollowerSleepsThroughEventsForOthers(t *testing.T) {
-	n, o := newOffice(t)
+	n, o := newFakeConsumer(t)
 	if _, err := n.Tail(TailRequest{Who: "operator"}); err != nil { // From now on all events are in the journal.
 		t.Fatal(err)
 	}
@@ -439,7 +439,7 @@ func TestAFollowerSleepsThroughEventsForOthers(t *testing.T) {
 	}
 	n.Tick()
 	n.settle()
-	if come := n.followers.all[0].come.Load().Commit; come != n.journaled.Load() {
+	if come := n.consumers.all[0].progress.Load().Commit; come != n.journaled.Load() {
 		t.Errorf("it keeps the journal after commit %d", come)
 	}
 	n.submit("b", 1, Say("milk"))

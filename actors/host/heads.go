@@ -6,10 +6,10 @@ import (
 	"kith/actors/entity"
 )
 
-// heads caches the heads of conversations' logs that were read lately. Reading one takes
+// headCache caches the heads of conversations' logs that were read lately. Reading one takes
 // five rows, and a connecting device needs those of all its user's conversations.
 // Published events update the heads in the cache, and add none.
-type heads [headShards]headShard
+type headCache [headShards]headShard
 
 const (
 	// headShards is the number of locks, to avoid contention.
@@ -20,23 +20,25 @@ const (
 
 type headShard struct {
 	mu sync.Mutex // guards what is below
-	of map[entity.Ref]*head
+	of map[entity.Ref]*cachedHead
 }
 
-// A head is known once it has been read from the store. Until then it only has what was
+// A cachedHead is known once it has been read from the store. Until then it only has what was
 // published since get returned it. The reader keeps the pointer, and so notices if the head
 // was removed from the cache meanwhile.
-type head struct {
+type cachedHead struct {
 	entity.LogState
 	known bool
 }
 
-func (h *heads) shard(ref entity.Ref) *headShard { return &h[(ref.ID^uint64(ref.Tenant))%headShards] }
+func (h *headCache) shard(ref entity.Ref) *headShard {
+	return &h[(ref.ID^uint64(ref.Tenant))%headShards]
+}
 
-// moved updates a head before the event is published. An event does not say that a
+// update updates a head before the event is published. An event does not say that a
 // conversation has become large or small, so if that is possible, the head is removed and
 // read again.
-func (h *heads) moved(e *entity.Event) {
+func (h *headCache) update(e *entity.Event) {
 	s := h.shard(e.Ref)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -50,7 +52,7 @@ func (h *heads) moved(e *entity.Event) {
 }
 
 // get returns the head of a log, if it is known. If not, room is where put stores it.
-func (h *heads) get(ref entity.Ref) (known entity.LogState, room *head) {
+func (h *headCache) get(ref entity.Ref) (known entity.LogState, room *cachedHead) {
 	s := h.shard(ref)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -61,7 +63,7 @@ func (h *heads) get(ref entity.Ref) (known entity.LogState, room *head) {
 	case at != nil:
 		return known, at
 	case s.of == nil:
-		s.of = map[entity.Ref]*head{}
+		s.of = map[entity.Ref]*cachedHead{}
 	}
 	if len(s.of) >= maxHeads {
 		for old := range s.of { // Any of them: it can be read again.
@@ -69,14 +71,14 @@ func (h *heads) get(ref entity.Ref) (known entity.LogState, room *head) {
 			break
 		}
 	}
-	at = &head{}
+	at = &cachedHead{}
 	s.of[ref] = at
 	return known, at
 }
 
 // put stores a head that was read after get returned room for it, unless it was removed
 // meanwhile. It returns the newer of what was read and what was published since.
-func (h *heads) put(ref entity.Ref, room *head, read entity.LogState) entity.LogState {
+func (h *headCache) put(ref entity.Ref, room *cachedHead, read entity.LogState) entity.LogState {
 	s := h.shard(ref)
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -20,31 +20,31 @@ import (
 // commits, and one releases.
 type Host struct {
 	*Core
-	reader *Reader
-	alone  bool        // it was started with its reader, and stops it
-	lost   func(error) // gets the error of a commit
+	reader        *Reader
+	ownsReader    bool        // it was started with its reader, and stops it
+	onCommitError func(error) // gets the error of a commit
 
-	system    *actor.ActorSystem
-	workers   *workers
-	wake      chan struct{}
-	durable   chan *Group
-	releasing sync.WaitGroup          // the groups in durable, and the one that is being released
-	sharing   atomic.Pointer[sharing] // for the committer, by Share
-	draining  atomic.Bool
+	system           *actor.ActorSystem
+	workers          *dispatcher
+	wake             chan struct{}
+	durable          chan *Group
+	releasing        sync.WaitGroup                   // the groups in durable, and the one that is being released
+	replicateRequest atomic.Pointer[replicateRequest] // for the committer, by Share
+	draining         atomic.Bool
 
 	stop    context.CancelFunc
 	ticking sync.Mutex
 	running sync.WaitGroup
 }
 
-type sharing struct {
+type replicateRequest struct {
 	log   ReplicatedLog
 	begun chan struct{}
 }
 
 const (
-	// tickEvery is the time between two calls of Core.Tick.
-	tickEvery = time.Second
+	// tickInterval is the time between two calls of Core.Tick.
+	tickInterval = time.Second
 	// turnsPerWorker is how many jobs of one entity run in a row before another worker
 	// is started for the entity that has waited longest.
 	turnsPerWorker = 64
@@ -62,7 +62,7 @@ func Start(cfg Config) (*Host, error) {
 		r.Stop()
 		return nil, err
 	}
-	h.alone = true
+	h.ownsReader = true
 	return h, nil
 }
 
@@ -70,15 +70,15 @@ func Start(cfg Config) (*Host, error) {
 func (r *Reader) Lead(log ReplicatedLog, lost func(error)) (*Host, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	h := &Host{
-		reader: r, lost: lost, stop: cancel,
+		reader: r, onCommitError: lost, stop: cancel,
 		system: actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 			return slog.New(slog.DiscardHandler) // The core has metrics for what it would log.
 		})),
 		wake:    make(chan struct{}, 1),
 		durable: make(chan *Group, 1), // One group is released while the next one syncs.
 	}
-	h.workers = newWorkers(&h.running)
-	core, err := r.NewCore(actors{h}, log)
+	h.workers = newDispatcher(&h.running)
+	core, err := r.NewCore(actorScheduler{h}, log)
 	if h.Core = core; err != nil {
 		cancel()
 		h.system.Shutdown()
@@ -88,35 +88,35 @@ func (r *Reader) Lead(log ReplicatedLog, lost func(error)) (*Host, error) {
 	h.running.Go(h.release)
 	h.running.Go(func() { h.tick(ctx) })
 	h.workers.start()
-	actors{h}.Wake()
+	actorScheduler{h}.Wake()
 	return h, nil
 }
 
 // Replicate makes a single node commit through the log of a cluster. It returns when everything from before is published.
 func (h *Host) Replicate(log ReplicatedLog) {
-	s := &sharing{log, make(chan struct{})}
-	h.sharing.Store(s)
-	actors{h}.Wake()
+	s := &replicateRequest{log, make(chan struct{})}
+	h.replicateRequest.Store(s)
+	actorScheduler{h}.Wake()
 	<-s.begun
 }
 
 // Submit is Core.Submit until the host stops.
 func (h *Host) Submit(call *entity.Call, done func(entity.Result)) {
-	h.entered.Add(1) // Before draining is read, so that Stop waits for this call.
-	defer h.entered.Add(-1)
+	h.inFlight.Add(1) // Before draining is read, so that Stop waits for this call.
+	defer h.inFlight.Add(-1)
 	if h.draining.Load() {
-		done(h.overloaded(goingDown))
+		done(h.overloaded(shuttingDown))
 		return
 	}
 	h.Core.Submit(call, done)
 }
 
-const goingDown = "the server is going down; try again with the same request_id"
+const shuttingDown = "the server is going down; try again with the same request_id"
 
 // Stop refuses new calls and queries, waits until all accepted ones have been answered or
 // ctx ends, and stops.
 func (h *Host) Stop(ctx context.Context) error {
-	if h.draining.Store(true); h.alone {
+	if h.draining.Store(true); h.ownsReader {
 		h.reader.Drain()
 	}
 	tick := time.NewTicker(5 * time.Millisecond)
@@ -129,7 +129,7 @@ func (h *Host) Stop(ctx context.Context) error {
 			err = fmt.Errorf("calls were still on their way: %w", ctx.Err())
 		}
 	}
-	if h.Abandon(); h.alone {
+	if h.Abandon(); h.ownsReader {
 		h.reader.Stop()
 	}
 	return err
@@ -156,7 +156,7 @@ func (h *Host) commit(ctx context.Context) {
 		}
 		for g := h.next(); g != nil; g = h.next() {
 			if err := h.Sync(g); err != nil {
-				h.lost(fmt.Errorf("commit: %w", err))
+				h.onCommitError(fmt.Errorf("commit: %w", err))
 				return
 			}
 			if g.shared { // Little is left to do, and the next group has to know its tells.
@@ -171,10 +171,10 @@ func (h *Host) commit(ctx context.Context) {
 
 // next returns the next group, after it has done what Share asks for.
 func (h *Host) next() *Group {
-	if h.sharing.Load() != nil {
-		s := h.sharing.Swap(nil)
+	if h.replicateRequest.Load() != nil {
+		s := h.replicateRequest.Swap(nil)
 		h.releasing.Wait()
-		h.shared = s.log
+		h.replicatedLog = s.log
 		close(s.begun)
 	}
 	return h.Take()
@@ -196,7 +196,7 @@ func (h *Host) Tick() {
 }
 
 func (h *Host) tick(ctx context.Context) {
-	tick := time.NewTicker(tickEvery)
+	tick := time.NewTicker(tickInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -208,25 +208,25 @@ func (h *Host) tick(ctx context.Context) {
 	}
 }
 
-// actors is the Scheduler of a Host.
-type actors struct{ *Host }
+// actorScheduler is the Scheduler of a Host.
+type actorScheduler struct{ *Host }
 
 // Spawn starts an actor for the entity.
-func (a actors) Spawn(b *Activation) {
-	props := actor.PropsFromProducer(func() actor.Actor { return &turns{box: b, workers: a.workers} },
+func (a actorScheduler) Spawn(b *Activation) {
+	props := actor.PropsFromProducer(func() actor.Actor { return &entityActor{activation: b, workers: a.workers} },
 		actor.WithDispatcher(a.workers), actor.WithMailbox(actor.UnboundedLockfree()))
 	b.Handle = a.system.Root.Spawn(props)
 }
 
 // Send puts a job into the entity's mailbox.
-func (a actors) Send(b *Activation, j *Job) { a.system.Root.Send(b.Handle.(*actor.PID), j) }
+func (a actorScheduler) Send(b *Activation, j *Job) { a.system.Root.Send(b.Handle.(*actor.PID), j) }
 
 // Stop ends the actor of a box that has no jobs left. Messages that were sent after a stop
 // would be lost.
-func (a actors) Stop(b *Activation) { a.system.Root.Stop(b.Handle.(*actor.PID)) }
+func (a actorScheduler) Stop(b *Activation) { a.system.Root.Stop(b.Handle.(*actor.PID)) }
 
 // Wake tells the committing goroutine that the queues are not empty.
-func (a actors) Wake() {
+func (a actorScheduler) Wake() {
 	select {
 	case a.wake <- struct{}{}:
 	default: // It has been told and has not looked yet.
@@ -234,39 +234,41 @@ func (a actors) Wake() {
 }
 
 // Query hands f to the pool.
-func (a actors) Query(f func()) bool { return !a.draining.Load() && pool{r: a.reader}.Query(f) }
+func (a actorScheduler) Query(f func()) bool {
+	return !a.draining.Load() && queryPool{r: a.reader}.Query(f)
+}
 
 // After runs f later, on a goroutine of its own.
-func (actors) After(d time.Duration, f func()) func() bool { return time.AfterFunc(d, f).Stop }
+func (actorScheduler) After(d time.Duration, f func()) func() bool { return time.AfterFunc(d, f).Stop }
 
-// turns is the actor of an entity. All behaviour of features is in the registry.
-type turns struct {
-	box     *Activation
-	workers *workers
-	ran     int
+// entityActor is the actor of an entity. All behaviour of features is in the registry.
+type entityActor struct {
+	activation *Activation
+	workers    *dispatcher
+	ran        int
 }
 
 // Receive runs a job of the entity. Panics of features are handled below; one that gets
 // here means that an invariant of the host is broken.
-func (t *turns) Receive(ctx actor.Context) {
+func (t *entityActor) Receive(ctx actor.Context) {
 	j, ok := ctx.Message().(*Job)
 	if !ok {
 		return
 	}
 	defer func() {
 		if p := recover(); p != nil {
-			t.box.core.Fatal(fmt.Errorf("the host panicked: %v\n%s", p, debug.Stack()))
+			t.activation.core.Fatal(fmt.Errorf("the host panicked: %v\n%s", p, debug.Stack()))
 		}
 	}()
-	t.box.Run(j)
+	t.activation.Run(j)
 	if t.ran++; t.ran%turnsPerWorker == 0 {
-		t.workers.relieve()
+		t.workers.addWorker()
 	}
 }
 
-// workers is a dispatcher with a few goroutines, because starting one for each message
+// dispatcher is a dispatcher with a few goroutines, because starting one for each message
 // costs more than most Steps. Steps only block to read from the store.
-type workers struct {
+type dispatcher struct {
 	running *sync.WaitGroup
 
 	mu      sync.Mutex // guards what is below
@@ -275,13 +277,13 @@ type workers struct {
 	stopped bool
 }
 
-func newWorkers(running *sync.WaitGroup) *workers {
-	w := &workers{running: running}
+func newDispatcher(running *sync.WaitGroup) *dispatcher {
+	w := &dispatcher{running: running}
 	w.more.L = &w.mu
 	return w
 }
 
-func (w *workers) start() {
+func (w *dispatcher) start() {
 	for range 2 * runtime.GOMAXPROCS(0) {
 		w.running.Go(func() {
 			for turn := w.take(); turn != nil; turn = w.take() {
@@ -293,7 +295,7 @@ func (w *workers) start() {
 
 // stop lets each worker finish its current turn. Everything else is never run, because
 // the store may be closed by then.
-func (w *workers) stop() {
+func (w *dispatcher) stop() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.stopped = true
@@ -301,7 +303,7 @@ func (w *workers) stop() {
 }
 
 // take waits for the next turn, and returns nil after stop.
-func (w *workers) take() func() {
+func (w *dispatcher) take() func() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for w.waiting.len() == 0 && !w.stopped {
@@ -313,9 +315,9 @@ func (w *workers) take() func() {
 	return w.waiting.pop()
 }
 
-// relieve starts a goroutine for the entity that has waited longest. A mailbox keeps its
+// addWorker starts a goroutine for the entity that has waited longest. A mailbox keeps its
 // worker until it is empty, so without this a few busy entities could block all others.
-func (w *workers) relieve() {
+func (w *dispatcher) addWorker() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.waiting.len() > 0 && !w.stopped {
@@ -324,7 +326,7 @@ func (w *workers) relieve() {
 }
 
 // Schedule never blocks the sender.
-func (w *workers) Schedule(turn func()) {
+func (w *dispatcher) Schedule(turn func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.waiting.push(turn)
@@ -332,7 +334,7 @@ func (w *workers) Schedule(turn func()) {
 }
 
 // Throughput is how many messages of one actor are handled in a row.
-func (w *workers) Throughput() int { return turnsPerWorker }
+func (w *dispatcher) Throughput() int { return turnsPerWorker }
 
 // Await submits a call, and waits for its reply.
 func (h *Host) Await(call *entity.Call) (proto.Message, error) { return Await(h.Submit, call) }

@@ -19,22 +19,22 @@ import (
 	"kith/actors/policy"
 )
 
-// A city is a Host with everybody who uses it.
-type city struct {
+// A hostFixture is a Host with everybody who uses it.
+type hostFixture struct {
 	testing.TB
 	*Host
 	store *Store
 	fatal chan error
 }
 
-func newCity(t testing.TB, listener Listener, change ...func(*Config)) *city {
+func newHostFixture(t testing.TB, listener Listener, change ...func(*Config)) *hostFixture {
 	t.Helper()
 	reg, err := Registry()
 	if err != nil {
 		t.Fatal(err)
 	}
 	pol, _ := policy.Profile("bench")
-	c := &city{TB: t, store: &Store{}, fatal: make(chan error, 1)}
+	c := &hostFixture{TB: t, store: &Store{}, fatal: make(chan error, 1)}
 	config := Config{
 		Registry: reg, Storage: c.store, Listener: listener,
 		Log:     slog.New(slog.NewTextHandler(io.Discard, nil)),
@@ -56,7 +56,7 @@ func newCity(t testing.TB, listener Listener, change ...func(*Config)) *city {
 }
 
 // stop ends the host, which must drain.
-func (c *city) stop() {
+func (c *hostFixture) stop() {
 	c.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -65,12 +65,12 @@ func (c *city) stop() {
 	}
 }
 
-func (c *city) caller(user string) entity.Caller {
+func (c *hostFixture) caller(user string) entity.Caller {
 	t, _ := c.Tenant("acme")
 	return entity.UserCaller(t, user, "phone")
 }
 
-func (c *city) call(user string, req entity.Message) *entity.Call {
+func (c *hostFixture) call(user string, req entity.Message) *entity.Call {
 	name := "Counters." + strings.TrimSuffix(string(req.ProtoReflect().Descriptor().Name()), "Request")
 	call, err := c.Registry.NewCall(c.Registry.ByName(name), c.caller(user), req)
 	if err != nil {
@@ -79,9 +79,9 @@ func (c *city) call(user string, req entity.Message) *entity.Call {
 	return call
 }
 
-// A crowd hears everything, and sees that each log comes in order and after
+// A orderChecker hears everything, and sees that each log comes in order and after
 // the replies that tell of it.
-type crowd struct {
+type orderChecker struct {
 	t       testing.TB
 	mu      sync.Mutex // guards what is below
 	heads   map[entity.Ref]uint64
@@ -89,11 +89,11 @@ type crowd struct {
 	heard   int
 }
 
-func newCrowd(t testing.TB) *crowd {
-	return &crowd{t: t, heads: map[entity.Ref]uint64{}, replied: map[entity.Ref]uint64{}}
+func newOrderChecker(t testing.TB) *orderChecker {
+	return &orderChecker{t: t, heads: map[entity.Ref]uint64{}, replied: map[entity.Ref]uint64{}}
 }
 
-func (c *crowd) Published(e *entity.Event) {
+func (c *orderChecker) Published(e *entity.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.heard++
@@ -106,9 +106,9 @@ func (c *crowd) Published(e *entity.Event) {
 	c.heads[e.Ref] = e.Seq
 }
 
-func (c *crowd) Released() {}
+func (c *orderChecker) Released() {}
 
-func (c *crowd) reply(ref entity.Ref, seq uint64) {
+func (c *orderChecker) reply(ref entity.Ref, seq uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.replied[ref] = max(c.replied[ref], seq)
@@ -117,9 +117,9 @@ func (c *crowd) reply(ref entity.Ref, seq uint64) {
 func TestManyCallersKeepTheOrderOfEachEntity(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	const callers, calls, counters = 8, 600, 40
-	crowd := newCrowd(t)
+	crowd := newOrderChecker(t)
 	// Every entity is idle at once, so they come and go all the time.
-	c := newCity(t, crowd, func(cfg *Config) { cfg.IdleAfter = 1 })
+	c := newHostFixture(t, crowd, func(cfg *Config) { cfg.IdleAfter = 1 })
 	over := make(chan struct{})
 	var sweeping sync.WaitGroup
 	sweeping.Go(func() {
@@ -178,7 +178,7 @@ func TestManyCallersKeepTheOrderOfEachEntity(t *testing.T) {
 func TestStopAnswersEveryAcceptedCallAndRefusesLaterOnes(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	for range 20 {
-		c := newCity(t, nil)
+		c := newHostFixture(t, nil)
 		var submitted, answered, refused atomic.Int64
 		var working sync.WaitGroup
 		begun := make(chan struct{}, 4)
@@ -232,13 +232,13 @@ func TestStopAnswersEveryAcceptedCallAndRefusesLaterOnes(t *testing.T) {
 	}
 }
 
-// slow is a store that takes its time to say whether the disk is full.
-type slow struct {
+// slowStore is a store that takes its time to say whether the disk is full.
+type slowStore struct {
 	*Store
 	asked, answer chan struct{}
 }
 
-func (s slow) Low() bool {
+func (s slowStore) Low() bool {
 	close(s.asked)
 	<-s.answer
 	return true
@@ -247,8 +247,8 @@ func (s slow) Low() bool {
 // A call that came before Stop is one of those that Stop answers for, even if
 // it has not reached its entity.
 func TestStopSeesACallThatIsJustComingIn(t *testing.T) {
-	store := slow{&Store{}, make(chan struct{}), make(chan struct{})}
-	c := newCity(t, nil, func(cfg *Config) { cfg.Storage = store })
+	store := slowStore{&Store{}, make(chan struct{}), make(chan struct{})}
+	c := newHostFixture(t, nil, func(cfg *Config) { cfg.Storage = store })
 	answered := make(chan *entity.Error, 1)
 	var working sync.WaitGroup
 	working.Go(func() {
@@ -267,25 +267,25 @@ func TestStopSeesACallThatIsJustComingIn(t *testing.T) {
 	}
 }
 
-// told hears one event, and then is over.
-type told struct {
+// oneShotListener hears one event, and then is over.
+type oneShotListener struct {
 	ref  uint64
 	once sync.Once
 	over chan struct{}
 }
 
-func (l *told) Published(e *entity.Event) {
+func (l *oneShotListener) Published(e *entity.Event) {
 	if e.Ref.ID == l.ref {
 		l.once.Do(func() { close(l.over) })
 	}
 }
 
-func (*told) Released() {}
+func (*oneShotListener) Released() {}
 
 func TestTellsArriveInProductionToo(t *testing.T) {
 	defer goleak.VerifyNone(t)
-	l := &told{ref: 9, over: make(chan struct{})}
-	c := newCity(t, l)
+	l := &oneShotListener{ref: 9, over: make(chan struct{})}
+	c := newHostFixture(t, l)
 	act := Say("here")
 	for counter := uint64(9); counter > 1; counter-- {
 		act = To(counter, act)
@@ -297,7 +297,7 @@ func TestTellsArriveInProductionToo(t *testing.T) {
 	})
 	<-l.over
 	c.stop()
-	again := newCity(t, nil, func(cfg *Config) { cfg.Storage = c.store })
+	again := newHostFixture(t, nil, func(cfg *Config) { cfg.Storage = c.store })
 	again.stop()
 	if n := again.PendingTells(); n > 1 {
 		t.Errorf("%d tells are pending after a restart", n)
@@ -306,7 +306,7 @@ func TestTellsArriveInProductionToo(t *testing.T) {
 
 func TestAFailedCommitIsFatalAndAnswersNobody(t *testing.T) {
 	defer goleak.VerifyNone(t)
-	c := newCity(t, nil)
+	c := newHostFixture(t, nil)
 	broken := errors.New("the disk is on fire")
 	c.store.Synced = func([]entity.Write) error { return broken }
 	c.Submit(c.call("ann", &DoRequest{CounterId: 1, Acts: []*Act{Say("x")}}), func(r entity.Result) {
@@ -324,7 +324,7 @@ func TestAFailedCommitIsFatalAndAnswersNobody(t *testing.T) {
 
 func TestAHostThatCannotReadItsStoreDoesNotStart(t *testing.T) {
 	defer goleak.VerifyNone(t)
-	c := newCity(t, nil)
+	c := newHostFixture(t, nil)
 	done := make(chan struct{})
 	c.Submit(c.call("ann", &DoRequest{CounterId: 1, Acts: []*Act{Say("x"), To(2, Say("y"))}}), func(entity.Result) { close(done) })
 	<-done
@@ -342,7 +342,7 @@ func TestAHostThatCannotReadItsStoreDoesNotStart(t *testing.T) {
 
 func TestWorkersRunWhatIsScheduledInOrderUntilTheyStop(t *testing.T) {
 	var running sync.WaitGroup
-	w := newWorkers(&running)
+	w := newDispatcher(&running)
 	var got []int
 	next, taken := 0, 0
 	schedule := func(n int) {

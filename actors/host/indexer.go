@@ -29,31 +29,31 @@ type IndexStore interface {
 // how far they have come. This one reads the journal in pages, and stores its place in the same write as its rows and chores: so
 // whatever is left of an index after a crash fits its place, and each node of a cluster can have an index of its own.
 type indexer struct {
-	of *Replica
+	replica *Replica
 	*entity.Consumer
 
-	come    atomic.Pointer[entity.Progress] // as it is stored in the index; Read is set while the index is being built
-	current atomic.Int64                    // up to when it has all events, by Clock.Elapsed
-	owes    atomic.Bool                     // it has chores
-	builds  atomic.Bool                     // some of them are whole logs
-	hurry   chan struct{}                   // ends the rest of Host.index
-	spent   prometheus.Counter
-	begun   *prometheus.CounterVec
+	progress atomic.Pointer[entity.Progress] // as it is stored in the index; Read is set while the index is being built
+	current  atomic.Int64                    // up to when it has all events, by Clock.Elapsed
+	hasJobs  atomic.Bool                     // it has chores
+	building atomic.Bool                     // some of them are whole logs
+	wake     chan struct{}                   // ends the rest of Host.index
+	spent    prometheus.Counter
+	rebuilds *prometheus.CounterVec
 
-	mu     sync.Mutex // guards what is below, and writing to the index
-	chores chores     // what it has read, and not yet taken in
+	mu   sync.Mutex // guards what is below, and writing to the index
+	jobs indexQueue // what it has read, and not yet taken in
 }
 
 const (
-	// indexEvery is the time between two pages. 1 s: each costs an fsync, and searches read the latest messages in the log.
-	indexEvery = time.Second
-	// indexRest is how many times as long as it has worked the indexer rests. 3: it takes a quarter of a core at most.
-	indexRest = 3
+	// indexInterval is the time between two pages. 1 s: each costs an fsync, and searches read the latest messages in the log.
+	indexInterval = time.Second
+	// indexIdleFactor is how many times as long as it has worked the indexer rests. 3: it takes a quarter of a core at most.
+	indexIdleFactor = 3
 	// A page has about so many events of the journal, and, while the index is built, so many logs.
 	maxIndexedEvents = 64 << 10
 	maxIndexedLogs   = 256
-	// indexAtOnce is about how long it works for one commit. 100 ms: some 25,000 messages.
-	indexAtOnce = 100 * time.Millisecond
+	// indexBatchTime is about how long it works for one commit. 100 ms: some 25,000 messages.
+	indexBatchTime = 100 * time.Millisecond
 )
 
 // Why an index is built anew. They are the values of a metric's label.
@@ -66,40 +66,40 @@ const (
 )
 
 // openIndex continues the index where it was, or begins a new one. last is the moment of the store's last commit.
-func (r *Replica) openIndex(stamp uint64, last entity.CommitMeta) error {
-	if r.Index == nil || r.indexing == nil {
+func (r *Replica) openIndex(revision uint64, last entity.CommitMeta) error {
+	if r.Index == nil || r.indexConsumer == nil {
 		return nil
 	}
-	ix := &indexer{of: r, Consumer: r.indexing, hurry: make(chan struct{}, 1)}
+	ix := &indexer{replica: r, Consumer: r.indexConsumer, wake: make(chan struct{}, 1)}
 	ix.spent = prometheus.NewCounter(prometheus.CounterOpts{Name: "kith_index_work_seconds_total", Help: "Time in which the search index was being written."})
-	ix.begun = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "kith_index_builds_total", Help: "How often the search index was begun anew."}, []string{"because"})
+	ix.rebuilds = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "kith_index_builds_total", Help: "How often the search index was begun anew."}, []string{"because"})
 	ix.current.Store(int64(r.Clock.Elapsed()))
 	r.indexer = ix
 	view := r.Index.Snapshot()
 	val, found, err := view.Get(ix.progressKey())
-	err = errors.Join(err, entity.ReadIndexDeltas(view, func(ref entity.Ref, news entity.IndexDelta) {
-		ch := ix.chores.of(ref, r.Clock.Elapsed())
-		ch.news, ch.stored = news, true
+	err = errors.Join(err, entity.ReadIndexDeltas(view, func(ref entity.Ref, delta entity.IndexDelta) {
+		job := ix.jobs.jobFor(ref, r.Clock.Elapsed())
+		job.delta, job.stored = delta, true
 	}))
-	r.giveBack(view)
+	r.closeView(view)
 	come := &entity.Progress{}
-	kept, known := r.keptAfter(last)
+	kept, known := r.journalStart(last)
 	switch {
 	case err != nil || come.UnmarshalVT(val) != nil:
-		return ix.restart(indexDamaged, stamp)
+		return ix.restart(indexDamaged, revision)
 	case !found:
-		return ix.restart(indexMissing, stamp)
-	case !known || come.Commit < kept || come.Commit > stamp:
-		return ix.restart(indexStale, stamp)
+		return ix.restart(indexMissing, revision)
+	case !known || come.Commit < kept || come.Commit > revision:
+		return ix.restart(indexStale, revision)
 	}
-	ix.come.Store(come)
-	ix.owes.Store(len(ix.chores.all) > 0)
+	ix.progress.Store(come)
+	ix.hasJobs.Store(len(ix.jobs.all) > 0)
 	return nil
 }
 
-// keptAfter returns the commit after which the journal has everything, if the store knows the follower.
-func (r *Replica) keptAfter(last entity.CommitMeta) (commit uint64, known bool) {
-	i := slices.IndexFunc(last.Consumers, func(p *entity.Progress) bool { return p.Follower == r.indexing.Name })
+// journalStart returns the commit after which the journal has everything, if the store knows the follower.
+func (r *Replica) journalStart(last entity.CommitMeta) (commit uint64, known bool) {
+	i := slices.IndexFunc(last.Consumers, func(p *entity.Progress) bool { return p.Follower == r.indexConsumer.Name })
 	if i < 0 {
 		return 0, false
 	}
@@ -111,20 +111,22 @@ func (r *Replica) Indexed() (commit uint64, has bool) {
 	if r.indexer == nil {
 		return 0, false
 	}
-	return r.indexer.come.Load().Commit, true
+	return r.indexer.progress.Load().Commit, true
 }
 
-func (ix *indexer) progressKey() []byte { return ix.Index.ProgressKey(ix.of.Storage.Incarnation()) }
+func (ix *indexer) progressKey() []byte {
+	return ix.Index.ProgressKey(ix.replica.Storage.Incarnation())
+}
 
 // restart throws the index away. The new one has what the logs have, and follows the journal after a durable commit.
 func (ix *indexer) restart(because string, commit uint64) error {
-	ix.begun.WithLabelValues(because).Inc()
+	ix.rebuilds.WithLabelValues(because).Inc()
 	if commit > 0 {
-		ix.of.Log.Info("the search index is being built; until then searches find only the latest messages", "because", because)
+		ix.replica.Log.Info("the search index is being built; until then searches find only the latest messages", "because", because)
 	}
-	ix.chores = chores{}
-	ix.come.Store(&entity.Progress{Commit: commit, Read: []byte{0}})
-	if err := ix.of.Index.Discard(); err != nil {
+	ix.jobs = indexQueue{}
+	ix.progress.Store(&entity.Progress{Commit: commit, Read: []byte{0}})
+	if err := ix.replica.Index.Discard(); err != nil {
 		return fmt.Errorf("throw the search index away: %w", err)
 	}
 	return nil
@@ -141,13 +143,13 @@ func (r *Replica) IndexStatus() (s IndexStatus, ok bool) {
 	if r.indexer == nil {
 		return s, false
 	}
-	come := r.indexer.come.Load()
+	come := r.indexer.progress.Load()
 	if s.Built = 1; come.Read != nil {
 		s.Built = min(entity.FractionBefore(come.Read), 0.99)
-	} else if r.indexer.builds.Load() {
+	} else if r.indexer.building.Load() {
 		s.Built = 0.99
 	}
-	if r.indexer.owes.Load() || come.Commit < r.journaled.Load() {
+	if r.indexer.hasJobs.Load() || come.Commit < r.journaled.Load() {
 		s.Behind = max(1, r.Clock.Elapsed()-time.Duration(r.indexer.current.Load()))
 	}
 	return s, true
@@ -162,23 +164,23 @@ func (r *Replica) RebuildIndex() error {
 		return entity.Errorf(entity.Overloaded, "the disk is nearly full, so no new index could be written; make room first")
 	}
 	select {
-	case ix.hurry <- struct{}{}:
+	case ix.wake <- struct{}{}:
 	default: // It has been told.
 	}
 	return ix.restart(indexAsked, r.published.Load())
 }
 
 // IndexSome does the next piece of work for the index, and reports whether more is waiting.
-func (r *Replica) IndexSome() (more bool) { return r.indexer.commit(r.indexer.doChores) }
+func (r *Replica) IndexSome() (more bool) { return r.indexer.commit(r.indexer.runJobs) }
 
 // cleanIndex makes sure that the index has no words that were deleted up to a commit, however far it is behind: it drops
 // the rows of the logs whose changes are still waiting, and enters those logs again later. It reports whether it has read
 // the journal up to the commit. If not, it must be called again. An index that can read no further is built anew.
 func (r *Replica) cleanIndex(commit uint64) bool {
 	ix := r.indexer
-	ix.commit(func() []entity.Write { return ix.chores.dropChanged(commit) })
+	ix.commit(func() []entity.Write { return ix.jobs.dropChanged(commit) })
 	ix.mu.Lock()
-	if ix.come.Load().Commit < commit && len(ix.chores.all) >= r.MaxIndexJobs {
+	if ix.progress.Load().Commit < commit && len(ix.jobs.all) >= r.MaxIndexJobs {
 		if err := ix.restart(indexFlooded, r.published.Load()); err != nil {
 			r.Fatal(err)
 		}
@@ -192,12 +194,12 @@ func (r *Replica) indexClean(commit uint64) bool {
 	ix := r.indexer
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
-	return ix.come.Load().Commit >= commit && !ix.chores.changed(commit)
+	return ix.progress.Load().Commit >= commit && !ix.jobs.changed(commit)
 }
 
 // commit reads what is new, and stores it with the writes of some work. It reports whether more is waiting.
 func (ix *indexer) commit(work func() []entity.Write) (more bool) {
-	c := ix.of
+	c := ix.replica
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	if c.Storage.Low() {
@@ -210,30 +212,30 @@ func (ix *indexer) commit(work func() []entity.Write) (more bool) {
 		c.Fatal(err)
 		return false
 	}
-	oldest, builds := ix.chores.survey(began)
+	oldest, builds := ix.jobs.status(began)
 	if whole {
 		ix.current.Store(int64(oldest))
 	}
-	ix.owes.Store(len(ix.chores.all) > 0)
-	ix.builds.Store(builds)
-	return !whole || ix.owes.Load() || ix.come.Load().Read != nil
+	ix.hasJobs.Store(len(ix.jobs.all) > 0)
+	ix.building.Store(builds)
+	return !whole || ix.hasJobs.Load() || ix.progress.Load().Read != nil
 }
 
 // advance is commit without the figures. whole means that it has read the journal to its end.
 func (ix *indexer) advance(work func() []entity.Write) (whole bool, err error) {
-	c := ix.of
+	c := ix.replica
 	if c.Index.Damaged() {
 		return false, ix.restart(indexDamaged, c.published.Load())
 	}
-	come := ix.come.Load()
+	come := ix.progress.Load()
 	until := come.CloneVT()
 	if whole, err = ix.readPage(until); err != nil { // The logs have all that the journal has lost.
 		if err != errJournalDropped {
-			c.noteRead(entity.Ref{}, err)
+			c.recordReadFault(entity.Ref{}, err)
 		}
 		return false, ix.restart(indexStale, c.published.Load())
 	}
-	writes := ix.chores.rows(work())
+	writes := ix.jobs.rows(work())
 	if until.Commit != come.Commit || come.Read != nil {
 		val, err := until.MarshalVT()
 		if err != nil {
@@ -244,9 +246,9 @@ func (ix *indexer) advance(work func() []entity.Write) (whole bool, err error) {
 	if err := c.Index.Commit(writes); err != nil {
 		return false, fmt.Errorf("write the search index: %w", err)
 	}
-	ix.builds.Store(come.Read != nil || ix.builds.Load()) // Until commit knows better.
-	ix.owes.Store(len(ix.chores.all) > 0)
-	ix.come.Store(until)
+	ix.building.Store(come.Read != nil || ix.building.Load()) // Until commit knows better.
+	ix.hasJobs.Store(len(ix.jobs.all) > 0)
+	ix.progress.Store(until)
 	return whole, nil
 }
 
@@ -255,30 +257,30 @@ var errJournalDropped = errors.New("the journal begins after the place of the in
 
 // readPage finds the next chores, and moves until past them. That is quick, so it does not wait for those that it has.
 func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
-	c := ix.of
-	if len(ix.chores.all) >= c.MaxIndexJobs {
+	c := ix.replica
+	if len(ix.jobs.all) >= c.MaxIndexJobs {
 		return false, nil
 	}
 	view, now, events := c.Storage.Snapshot(), c.Clock.Elapsed(), 0
-	defer c.giveBack(view)
+	defer c.closeView(view)
 	_, last, _ := entity.ReadRevision(view) // Whoever needs that row reports its damage.
-	if kept, _ := c.keptAfter(last); kept > until.Commit {
+	if kept, _ := c.journalStart(last); kept > until.Commit {
 		return false, errJournalDropped
 	}
 	err = entity.ReadJournal(view, until.Commit, func(commit uint64, all []entity.JournalEntry) bool {
 		for _, e := range all {
 			if ix.Consumes(e.Type) && e.Ref.Kind == ix.Index.On {
-				ch := ix.chores.of(e.Ref, now)
-				if len(ch.news.Changes) == 0 {
-					ch.changed = commit
+				job := ix.jobs.jobFor(e.Ref, now)
+				if len(job.delta.Changes) == 0 {
+					job.changed = commit
 				}
-				c.Registry.AddToDelta(&ch.news, e)
+				c.Registry.AddToDelta(&job.delta, e)
 			}
 		}
 		until.Commit, events = commit, events+len(all)
 		return events < maxIndexedEvents
 	})
-	if _, builds := ix.chores.survey(now); !builds {
+	if _, builds := ix.jobs.status(now); !builds {
 		ix.readLogs(view, until, now)
 	}
 	return events < maxIndexedEvents, err
@@ -288,44 +290,44 @@ func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 func (ix *indexer) readLogs(view entity.Reader, until *entity.Progress, now time.Duration) {
 	for logs := 0; until.Read != nil && logs < maxIndexedLogs; logs++ {
 		ref, next, err := entity.NextLog(view, until.Read)
-		if ix.of.noteRead(ref, err); err != nil { // `kith verify` says what is lost.
+		if ix.replica.recordReadFault(ref, err); err != nil { // `kith verify` says what is lost.
 			next = entity.SkipShard(until.Read)
 		} else if next != nil && ref.Kind == ix.Index.On {
-			ch := ix.chores.of(ref, now)
-			ch.news.Last, ch.walked = math.MaxUint64, true
+			job := ix.jobs.jobFor(ref, now)
+			job.delta.Last, job.backfill = math.MaxUint64, true
 		}
 		until.Read = next
 	}
 }
 
-// doChores returns the writes of the chores whose turn it is.
-func (ix *indexer) doChores() (all []entity.Write) {
-	c := ix.of
+// runJobs returns the writes of the chores whose turn it is.
+func (ix *indexer) runJobs() (all []entity.Write) {
+	c := ix.replica
 	view, index := c.Storage.Snapshot(), c.Index.Snapshot()
-	defer c.giveBack(view)
-	defer c.giveBack(index)
-	var unfinished []*chore // They need their own writes to go on.
-	for began, now := c.Clock.Elapsed(), time.Duration(0); now < indexAtOnce; {
-		line, ch := ix.chores.next()
-		if ch == nil {
+	defer c.closeView(view)
+	defer c.closeView(index)
+	var unfinished []*indexJob // They need their own writes to go on.
+	for began, now := c.Clock.Elapsed(), time.Duration(0); now < indexBatchTime; {
+		line, job := ix.jobs.next()
+		if job == nil {
 			break
 		}
 		writes, more := []entity.Write(nil), true
-		if len(ch.news.Changes) > maxChanges {
-			writes = append(writes, ch.drop())
+		if len(job.delta.Changes) > maxChanges {
+			writes = append(writes, job.drop())
 		} else {
 			var fault error
-			writes, more, fault = c.Registry.UpdateIndex(ix.Index, view, index, ch.ref, &ch.news)
-			c.noteRead(ch.ref, fault) // One damaged log must not stop the index of all others.
+			writes, more, fault = c.Registry.UpdateIndex(ix.Index, view, index, job.ref, &job.delta)
+			c.recordReadFault(job.ref, fault) // One damaged log must not stop the index of all others.
 		}
-		if all, ch.done = append(all, writes...), !more; more {
-			unfinished = append(unfinished, ch)
+		if all, job.done = append(all, writes...), !more; more {
+			unfinished = append(unfinished, job)
 		}
 		took := c.Clock.Elapsed() - began - now
 		line.spent, now = line.spent+took, now+took
 	}
-	for _, ch := range unfinished {
-		ix.chores.queue(ch, true)
+	for _, job := range unfinished {
+		ix.jobs.queue(job, true)
 	}
 	return all
 }
@@ -333,11 +335,11 @@ func (ix *indexer) doChores() (all []entity.Write) {
 func (ix *indexer) register(r prometheus.Registerer) {
 	gauge := func(name, help string, of func(IndexStatus) float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 {
-			s, _ := ix.of.IndexStatus()
+			s, _ := ix.replica.IndexStatus()
 			return of(s)
 		})
 	}
-	r.MustRegister(ix.spent, ix.begun,
+	r.MustRegister(ix.spent, ix.rebuilds,
 		gauge("kith_index_behind_seconds", "For how long the search index has not caught up with new messages.", func(s IndexStatus) float64 { return s.Behind.Seconds() }),
 		gauge("kith_index_built_ratio", "About which share of all conversations the search index has; below 1 while it is being built.", func(s IndexStatus) float64 { return s.Built }))
 }

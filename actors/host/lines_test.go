@@ -79,8 +79,8 @@ func TestWhoAsksALotWaitsForHimself(t *testing.T) {
 		t.Errorf("%d questions of another tenant were answered before, want 1 at most", got)
 	}
 	n.answer()
-	if !n.Idle() || n.lines.waiting != 0 || n.lines.turns != 0 || len(n.lines.tenants) != 0 {
-		t.Errorf("something is left: %+v", &n.lines)
+	if !n.Idle() || n.queue.waiting != 0 || n.queue.turns != 0 || len(n.queue.tenants) != 0 {
+		t.Errorf("something is left: %+v", &n.queue)
 	}
 }
 
@@ -88,7 +88,7 @@ func TestWhatWaitsIsBoundedAndWhoHasNothingWaitingFindsRoom(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
 	n.heard = nil
-	for range maxLine {
+	for range maxLaneLength {
 		n.asks("acme", "one", nil)
 	}
 	n.want("as many as one may", []string(nil)...)
@@ -99,8 +99,8 @@ func TestWhatWaitsIsBoundedAndWhoHasNothingWaitingFindsRoom(t *testing.T) {
 			n.asks("acme", fmt.Sprint("greedy", i%400), nil)
 		}
 	}
-	if n.lines.waiting > maxWaiting*tenantShare/(tenantShare+1)+1 {
-		t.Errorf("%d questions of one tenant wait", n.lines.waiting)
+	if n.queue.waiting > maxWaiting*tenantShare/(tenantShare+1)+1 {
+		t.Errorf("%d questions of one tenant wait", n.queue.waiting)
 	}
 	n.heard = nil
 	n.asks("zeta", "zoe", nil)
@@ -109,8 +109,8 @@ func TestWhatWaitsIsBoundedAndWhoHasNothingWaitingFindsRoom(t *testing.T) {
 		t.Errorf("the pool was asked for %d turns", len(n.queries))
 	}
 	n.answer()
-	if !n.Idle() || n.lines.waiting != 0 {
-		t.Errorf("something is left: %+v", &n.lines)
+	if !n.Idle() || n.queue.waiting != 0 {
+		t.Errorf("something is left: %+v", &n.queue)
 	}
 }
 
@@ -140,8 +140,8 @@ func TestWhatNobodyWaitsForIsNotRun(t *testing.T) {
 		t.Errorf("%d turns went to who has gone", got)
 	}
 	n.answer()
-	if !n.Idle() || n.lines.waiting != 0 || n.lines.turns != 0 {
-		t.Errorf("something is left: %+v", &n.lines)
+	if !n.Idle() || n.queue.waiting != 0 || n.queue.turns != 0 {
+		t.Errorf("something is left: %+v", &n.queue)
 	}
 	for range 3 * maxWaiting { // The turns that were not needed are used for the next questions.
 		n.asks("acme", "fickle", func() bool { return true })
@@ -181,17 +181,17 @@ func TestTheLastCommitOfAnEntityIsNeverSaidToBeEarlier(t *testing.T) {
 	n := newNode(t)
 	one, two := entity.Conversation(n.tenant("acme"), 1), entity.Conversation(n.tenant("acme"), 2)
 	n.numbers(1, Say("x"))
-	first := n.stamp
+	first := n.revision
 	n.numbers(2, Say("x"))
-	if got := n.written.last(one); got != first {
+	if got := n.lastWrites.last(one); got != first {
 		t.Errorf("the last commit of the first = %d, want %d", got, first)
 	}
-	if got := n.written.last(two); got != n.stamp {
-		t.Errorf("the last commit of the second = %d, want %d", got, n.stamp)
+	if got := n.lastWrites.last(two); got != n.revision {
+		t.Errorf("the last commit of the second = %d, want %d", got, n.revision)
 	}
 	n.start()
-	if got := n.written.last(one); got != n.stamp {
-		t.Errorf("after a restart = %d, want %d: nobody knows", got, n.stamp)
+	if got := n.lastWrites.last(one); got != n.revision {
+		t.Errorf("after a restart = %d, want %d: nobody knows", got, n.revision)
 	}
 }
 
@@ -199,7 +199,7 @@ func TestTheLastCommitOfAnEntityIsNeverSaidToBeEarlier(t *testing.T) {
 func TestSlowQuestionsOfOneUserLeaveWorkersForOthers(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
-	n.lines.atOnce = 2
+	n.queue.maxRunning = 2
 	running, most, answered := 0, 0, 0
 	work := func() {
 		for len(n.queries) > 0 {
@@ -209,7 +209,7 @@ func TestSlowQuestionsOfOneUserLeaveWorkersForOthers(t *testing.T) {
 		}
 	}
 	for range 8 {
-		n.ask(n.caller("acme", "greedy"), forQueries, nil, func(*entity.Error) {
+		n.enqueueRead(n.caller("acme", "greedy"), forQueries, nil, func(*entity.Error) {
 			running++
 			most = max(most, running)
 			n.heard = nil
@@ -221,8 +221,8 @@ func TestSlowQuestionsOfOneUserLeaveWorkersForOthers(t *testing.T) {
 			answered++
 		})
 	}
-	if work(); most != 2 || answered != 8 || !n.Idle() || len(n.lines.tenants) != 0 {
-		t.Errorf("%d ran at once and %d were answered, want 2 and 8; left: %+v", most, answered, &n.lines)
+	if work(); most != 2 || answered != 8 || !n.Idle() || len(n.queue.tenants) != 0 {
+		t.Errorf("%d ran at once and %d were answered, want 2 and 8; left: %+v", most, answered, &n.queue)
 	}
 }
 

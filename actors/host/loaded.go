@@ -2,35 +2,35 @@ package host
 
 import "time"
 
-// boxBytes is the memory of a loaded entity without rows, with its actor. Measured: about 6 KiB.
-const boxBytes = 6 << 10
+// activationBytes is the memory of a loaded entity without rows, with its actor. Measured: about 6 KiB.
+const activationBytes = 6 << 10
 
-// maxBusyLooks bounds the busy entities of a shard that one search for an idle one passes, and so the time under its lock.
-const maxBusyLooks = 8
+// maxEvictionProbes bounds the busy entities of a shard that one search for an idle one passes, and so the time under its lock.
+const maxEvictionProbes = 8
 
 // LoadedBytes returns about how much memory the loaded entities take.
 func (c *Core) LoadedBytes() int64 { return c.loaded.Load() }
 
-// weigh notes that an entity was used, and how much memory it takes. Its job is running, and s.mu is held.
-func (c *Core) weigh(s *shard, b *Activation) {
-	s.byUse.MoveToBack(b.place)
-	if bytes := boxBytes + b.memory.Bytes(); bytes != b.bytes {
-		c.loaded.Add(int64(bytes - b.bytes))
-		b.bytes = bytes
+// touch notes that an entity was used, and how much memory it takes. Its job is running, and s.mu is held.
+func (c *Core) touch(s *shard, a *Activation) {
+	s.lru.MoveToBack(a.lruEntry)
+	if bytes := activationBytes + a.memory.Bytes(); bytes != a.bytes {
+		c.loaded.Add(int64(bytes - a.bytes))
+		a.bytes = bytes
 	}
 }
 
-// shed unloads the idle entities that were used least recently, until the others fit into MaxLoadedBytes.
+// evict unloads the idle entities that were used least recently, until the others fit into MaxLoadedBytes.
 // Those that are not idle are bounded by MaxUnreleased and MaxUnreleasedBytes.
-func (c *Core) shed() {
+func (c *Core) evict() {
 	for c.loaded.Load() > c.MaxLoadedBytes {
 		var from *shard
 		var oldest time.Duration
 		for i := range c.shards {
 			s := &c.shards[i]
 			s.mu.Lock()
-			if b := s.idlest(); b != nil && (from == nil || b.used < oldest) {
-				from, oldest = s, b.used
+			if a := s.evictionCandidate(); a != nil && (from == nil || a.used < oldest) {
+				from, oldest = s, a.used
 			}
 			s.mu.Unlock()
 		}
@@ -38,23 +38,23 @@ func (c *Core) shed() {
 			return
 		}
 		from.mu.Lock()
-		if b := from.idlest(); b != nil {
-			c.putAway(from, b)
+		if a := from.evictionCandidate(); a != nil {
+			c.passivate(from, a)
 		}
 		from.mu.Unlock()
 	}
 }
 
-// idlest returns the entity that was used least recently of those that can be unloaded, or nil. s.mu is held.
-func (s *shard) idlest() *Activation {
-	for range min(s.byUse.Len(), maxBusyLooks) {
-		b := s.byUse.Front().Value.(*Activation)
-		if b.queued == 0 { // No job is running, so its memory may be used here.
-			if b.memory.MarkDurable(b.durable.Load()); !b.memory.Pending() {
-				return b
+// evictionCandidate returns the entity that was used least recently of those that can be unloaded, or nil. s.mu is held.
+func (s *shard) evictionCandidate() *Activation {
+	for range min(s.lru.Len(), maxEvictionProbes) {
+		a := s.lru.Front().Value.(*Activation)
+		if a.queued == 0 { // No job is running, so its memory may be used here.
+			if a.memory.MarkDurable(a.durable.Load()); !a.memory.Pending() {
+				return a
 			}
 		}
-		s.byUse.MoveToBack(b.place)
+		s.lru.MoveToBack(a.lruEntry)
 	}
 	return nil
 }

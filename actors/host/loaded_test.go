@@ -11,12 +11,12 @@ func TestTheLeastRecentlyUsedEntitiesMakeRoom(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
 	first := n.loaded.Load()
-	if first <= boxBytes {
+	if first <= activationBytes {
 		t.Fatalf("an entity with an event counts %d bytes", first)
 	}
 	var kept *Activation
 	for i := range n.shards {
-		for _, b := range n.shards[i].boxes {
+		for _, b := range n.shards[i].activations {
 			kept = b
 		}
 	}
@@ -27,7 +27,7 @@ func TestTheLeastRecentlyUsedEntitiesMakeRoom(t *testing.T) {
 		n.pass(time.Millisecond)
 		n.numbers(1, Now())
 	}
-	if got := n.boxes(); got != 3 || kept.Handle == nil {
+	if got := n.activations(); got != 3 || kept.Handle == nil {
 		t.Errorf("%d entities are in memory, want 3; the one in use is among them: %v", got, kept.Handle != nil)
 	}
 	n.pass(time.Hour)

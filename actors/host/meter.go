@@ -2,15 +2,15 @@ package host
 
 import "kith/actors/entity"
 
-// A meter is a view that counts the rows and bytes that are read, which are charged to the
+// A meteredReader is a view that counts the rows and bytes that are read, which are charged to the
 // caller. The queries that a query makes to other entities are read through it, too.
-type meter struct {
+type meteredReader struct {
 	entity.Reader
 	rows, bytes int
 }
 
 // Get implements entity.Reader. A missing row counts as one.
-func (m *meter) Get(key []byte) (val []byte, ok bool, err error) {
+func (m *meteredReader) Get(key []byte) (val []byte, ok bool, err error) {
 	val, ok, err = m.Reader.Get(key)
 	m.rows++
 	m.bytes += len(val)
@@ -18,7 +18,7 @@ func (m *meter) Get(key []byte) (val []byte, ok bool, err error) {
 }
 
 // Scan implements entity.Reader. An empty range counts as one row.
-func (m *meter) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
+func (m *meteredReader) Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error {
 	rows := 0
 	err := m.Reader.Scan(lower, upper, reverse, func(key, val []byte) bool {
 		rows++
@@ -29,15 +29,15 @@ func (m *meter) Scan(lower, upper []byte, reverse bool, yield func(key, val []by
 	return err
 }
 
-// A reading has what one query reads. It is one struct to save allocations.
-type reading struct {
-	store  meter
-	index  lazyIndex // only its time is charged, because the size of its rows depends on hidden words
-	warden warden
+// A queryReaders has what one query reads. It is one struct to save allocations.
+type queryReaders struct {
+	store    meteredReader
+	index    lazyIndex // only its time is charged, because the size of its rows depends on hidden words
+	watchdog watchdog
 }
 
 // withIndex returns the index for the query, or nil if the node has none.
-func (r *reading) withIndex() entity.Reader {
+func (r *queryReaders) withIndex() entity.Reader {
 	if r.index.of.indexer == nil {
 		return nil
 	}
@@ -59,7 +59,7 @@ func (l *lazyIndex) open() entity.Reader {
 
 func (l *lazyIndex) close() {
 	if l.view != nil {
-		l.of.giveBack(l.view)
+		l.of.closeView(l.view)
 	}
 }
 

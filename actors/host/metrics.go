@@ -57,19 +57,19 @@ func (r *Replica) Register(to prometheus.Registerer) {
 	}
 	for name := range r.Consumers {
 		gauge("kith_host_follower_behind", "Commits by which a follower is behind its latest event.", prometheus.Labels{"follower": name},
-			func(c *Core) float64 { return c.followers.byName[name].behind() })
+			func(c *Core) float64 { return c.consumers.byName[name].behind() })
 	}
 	if r.indexer != nil {
 		r.indexer.register(to)
 	}
-	for _, class := range append(r.Registry.SweptClasses(), sweptLetters) {
+	for _, class := range append(r.Registry.SweptClasses(), sweptDeadLetters) {
 		m.swept.WithLabelValues(class) // So that the first deletion is an increase.
 	}
 	gauge("kith_retention_late_seconds", "For how long the oldest timer has been due, or a new policy has not been applied to all old data.", nil,
-		func(c *Core) float64 { return c.lateness().Seconds() })
+		func(c *Core) float64 { return c.retentionLag().Seconds() })
 	gauge("kith_host_unreleased", "Calls accepted and not yet released.", nil, func(c *Core) float64 { return float64(c.unreleased.Load()) })
 	gauge("kith_host_unknown_methods", "Tells and timers whose method this server does not know. They stay until one does.", nil,
-		func(c *Core) float64 { return float64(c.waiting()) })
+		func(c *Core) float64 { return float64(c.countUnknown()) })
 	to.MustRegister(m.swept, m.entities, m.tells, m.groups, m.overloaded, m.dropped, m.panics, m.bounds, m.parked, m.unreadable, m.skipped,
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "kith_host_clock_held", Help: "1 while the server does not use the machine's clock, but counts the time itself."},
 			func() float64 {

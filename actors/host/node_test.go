@@ -31,16 +31,16 @@ type node struct {
 	full    bool // the query pool takes nothing
 	fatal   error
 
-	wall    time.Time
-	elapsed time.Duration
-	witness ClockStatus
+	wall        time.Time
+	elapsed     time.Duration
+	clockStatus ClockStatus
 
 	heard []string // what was released, in order
 }
 
 type turn struct {
-	box *Activation
-	job *Job
+	activation *Activation
+	job        *Job
 }
 
 type timer struct {
@@ -58,7 +58,7 @@ func newNode(t *testing.T, change ...func(*Config)) *node {
 	dev, _ := policy.Profile("dev")
 	bench, _ := policy.Profile("bench")
 	n.config = Config{
-		Registry: reg, Storage: watched{n.store, n}, Clock: n, Scheduler: n, Listener: n,
+		Registry: reg, Storage: commitCounter{n.store, n}, Clock: n, Scheduler: n, Listener: n,
 		Log:     slog.New(slog.NewTextHandler(io.Discard, nil)),
 		Tenants: map[string]*policy.Policy{"acme": &dev, "zeta": &bench},
 		Fatal:   func(err error) { n.fatal = errors.Join(n.fatal, err) },
@@ -82,13 +82,13 @@ func (n *node) start() {
 	n.Core = core
 }
 
-// watched is the store of a node, whose commits it counts.
-type watched struct {
+// commitCounter is the store of a node, whose commits it counts.
+type commitCounter struct {
 	*Store
 	n *node
 }
 
-func (w watched) Commit(group []entity.Write) error {
+func (w commitCounter) Commit(group []entity.Write) error {
 	w.n.commits++
 	return w.Store.Commit(group)
 }
@@ -106,7 +106,7 @@ func (n *node) Send(b *Activation, j *Job) {
 
 func (n *node) Stop(b *Activation) {
 	b.Handle = nil
-	if slices.ContainsFunc(n.turns, func(t turn) bool { return t.box == b }) {
+	if slices.ContainsFunc(n.turns, func(t turn) bool { return t.activation == b }) {
 		n.t.Errorf("%v is put away with jobs queued", b.Ref())
 	}
 }
@@ -135,11 +135,11 @@ func (n *node) After(d time.Duration, f func()) (stop func() bool) {
 
 func (n *node) Now() time.Time         { return n.wall } // Of the machine; the Core's own is n.Core.Now.
 func (n *node) Elapsed() time.Duration { return n.elapsed }
-func (n *node) Status() ClockStatus    { return n.witness }
+func (n *node) Status() ClockStatus    { return n.clockStatus }
 
 // pass lets time pass by both clocks, and what was due happens.
 func (n *node) pass(d time.Duration) {
-	n.wall, n.elapsed, n.witness.Uptime = n.wall.Add(d), n.elapsed+d, n.witness.Uptime+d
+	n.wall, n.elapsed, n.clockStatus.Uptime = n.wall.Add(d), n.elapsed+d, n.clockStatus.Uptime+d
 	due := n.timers
 	n.timers = nil
 	for _, t := range due {
@@ -169,7 +169,7 @@ func (n *node) run() {
 	for len(n.turns) > 0 {
 		t := n.turns[0]
 		n.turns = n.turns[1:]
-		t.box.Run(t.job)
+		t.activation.Run(t.job)
 	}
 }
 
@@ -275,10 +275,10 @@ func (n *node) look(counter uint64, acts ...*Act) (got entity.Result) {
 	return got
 }
 
-// boxes counts the entities in memory.
-func (n *node) boxes() (count int) {
+// activations counts the entities in memory.
+func (n *node) activations() (count int) {
 	for i := range n.shards {
-		count += len(n.shards[i].boxes)
+		count += len(n.shards[i].activations)
 	}
 	return count
 }

@@ -9,23 +9,25 @@ import (
 // A request is paid for when it is made, but the tells that follow from it may take far longer. So nobody can add
 // to them while many of theirs are waiting: whatever a feature does, its work cannot be queued faster than it is done.
 
-// An owing counts the undelivered tells of one caller, in memory and in the store.
-type owing struct {
-	tells int
-	walks int // those of an entity to itself, each of which may be followed by any number more
+// An backlog counts the undelivered tells of one caller, in memory and in the store.
+type backlog struct {
+	tells         int
+	continuations int // those of an entity to itself, each of which may be followed by any number more
 }
 
 const (
-	// maxOwedTells is 8,192: about a second of work, and eight times what a Step can send by default.
-	maxOwedTells = 8 << 10
-	// maxOwedWalks is 64. The walks of one entity take turns, so each slows the others, such as that of an erasure.
-	maxOwedWalks = 64
+	// maxBacklogTells is 8,192: about a second of work, and eight times what a Step can send by default.
+	maxBacklogTells = 8 << 10
+	// maxBacklogContinuations is 64. The walks of one entity take turns, so each slows the others, such as that of an erasure.
+	maxBacklogContinuations = 64
 )
 
-func (w owing) tooMuch() bool { return w.tells >= maxOwedTells || w.walks >= maxOwedWalks }
+func (w backlog) overLimit() bool {
+	return w.tells >= maxBacklogTells || w.continuations >= maxBacklogContinuations
+}
 
-// owe counts a tell that has come (1) or gone (-1). o.mu is held.
-func (o *outbox) owe(t *entity.Tell, n int) {
+// countBacklog counts a tell that has come (1) or gone (-1). o.mu is held.
+func (o *outbox) countBacklog(t *entity.Tell, n int) {
 	if t.Call.To.IsExternal() || t.Unknown {
 		return
 	}
@@ -36,27 +38,27 @@ func (o *outbox) owe(t *entity.Tell, n int) {
 		return
 	}
 	by := t.Call.Caller.Ref()
-	was := o.owed[by]
-	is := owing{was.tells + n, was.walks}
+	was := o.backlogs[by]
+	is := backlog{was.tells + n, was.continuations}
 	if t.From == t.Call.To {
-		is.walks += n
+		is.continuations += n
 	}
-	if o.owed[by] = is; is.tells == 0 {
-		delete(o.owed, by)
+	if o.backlogs[by] = is; is.tells == 0 {
+		delete(o.backlogs, by)
 	}
-	if was.tooMuch() != is.tooMuch() {
-		o.debtors.Add(int64(n))
+	if was.overLimit() != is.overLimit() {
+		o.overLimit.Add(int64(n))
 	}
 }
 
 // backlogged is entity.Env.Backlogged. Urgent methods pass, so that a stolen device cannot prevent its own signing out.
 func (o *outbox) backlogged(c *entity.Call) bool {
-	if o.debtors.Load() == 0 || c.Method.Urgent || c.Method.Internal {
+	if o.overLimit.Load() == 0 || c.Method.Urgent || c.Method.Internal {
 		return false
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.owed[c.Caller.Ref()].tooMuch()
+	return o.backlogs[c.Caller.Ref()].overLimit()
 }
 
 // Work that goes on by timers may be nobody's. So timers that yield keep pace with the tells of their entity.
@@ -69,8 +71,8 @@ const (
 	maxYield = 10 * time.Second
 )
 
-// putsOff reports whether a timer that is due has to stay in the store. passed counts those of this tick that yield.
-func (o *outbox) putsOff(d *entity.DueTimer, passed map[entity.Ref]int) bool {
+// defersTimer reports whether a timer that is due has to stay in the store. passed counts those of this tick that yield.
+func (o *outbox) defersTimer(d *entity.DueTimer, passed map[entity.Ref]int) bool {
 	if m := o.core.Registry.ByName(d.Method()); m == nil || !m.Yields {
 		return false
 	}

@@ -12,10 +12,10 @@ import (
 
 func TestNobodyQueuesWorkFasterThanItIsDone(t *testing.T) {
 	var walks, tells []*Act
-	for to := range uint64(maxOwedWalks) {
+	for to := range uint64(maxBacklogContinuations) {
 		walks, tells = append(walks, GoOn(Add("a"))), append(tells, To(10+to, Add("a")))
 	}
-	for most, acts := range map[int][]*Act{maxOwedWalks: walks, maxOwedTells: tells} {
+	for most, acts := range map[int][]*Act{maxBacklogContinuations: walks, maxBacklogTells: tells} {
 		n := newNode(t)
 		for range most / len(acts) {
 			n.submit("teller", 1, acts...)
@@ -42,8 +42,8 @@ func TestNobodyQueuesWorkFasterThanItIsDone(t *testing.T) {
 			t.Errorf("behind %d tells, another one, a message, that of another person and an urgent one are refused: %v, want %v", most, got, want)
 		}
 		n.turns = append(n.turns, stuck...)
-		if n.settle(); len(n.outbox.owed) != 0 || n.outbox.debtors.Load() != 0 || refused(n.call(telling)) {
-			t.Errorf("after %d tells, %v is still owed", most, n.outbox.owed)
+		if n.settle(); len(n.outbox.backlogs) != 0 || n.outbox.overLimit.Load() != 0 || refused(n.call(telling)) {
+			t.Errorf("after %d tells, %v is still owed", most, n.outbox.backlogs)
 		}
 		n.settle()
 	}

@@ -81,7 +81,7 @@ func TestWhatEndsAStateIsHeardWithinThePace(t *testing.T) {
 	}{
 		{0, Light_ON, true}, {time.Second, Light_OFF, true}, {0, Light_OFF, false}, {time.Second, Light_ON, false},
 		{time.Second, Light_ON, true}, {0, Light_OFF, true}, {0, Light_OFF, false},
-		{paceTurn, Light_ON, true}, {paceTurn - time.Second, Light_OFF, true}, {2 * time.Second, Light_OFF, false}, {0, Light_ON, true}, {0, Light_OFF, true},
+		{throttlePeriod, Light_ON, true}, {throttlePeriod - time.Second, Light_OFF, true}, {2 * time.Second, Light_OFF, false}, {0, Light_ON, true}, {0, Light_OFF, true},
 	} {
 		n.pass(c.after)
 		if got := n.flick("ann", c.light); got != c.want {
@@ -100,7 +100,7 @@ func (n *node) wantNumbersAfter(d time.Duration, counter, want uint64) {
 func TestAPaceHoldsAcrossTheTimeAfterWhichOldOnesAreForgotten(t *testing.T) {
 	n := pacedNode(t)
 	n.knock("ann", 9)
-	n.pass(paceTurn - time.Second)
+	n.pass(throttlePeriod - time.Second)
 	if !n.knock("ann", 1) {
 		t.Fatal("the first call was not heard")
 	}
@@ -117,7 +117,7 @@ func TestAPaceHoldsAcrossTheTimeAfterWhichOldOnesAreForgotten(t *testing.T) {
 
 func TestAPaceThatIsLongerThanWhatIsRememberedIsRefused(t *testing.T) {
 	n := newNode(t)
-	n.Registry.ByName("Counters.Do").Pace = paceTurn + 1
+	n.Registry.ByName("Counters.Do").Pace = throttlePeriod + 1
 	if _, err := NewCore(n.config); err == nil {
 		t.Error("a node has started")
 	}
@@ -125,22 +125,22 @@ func TestAPaceThatIsLongerThanWhatIsRememberedIsRefused(t *testing.T) {
 
 func TestWhatPacesRememberIsBoundedAndOldOnesAreForgotten(t *testing.T) {
 	n := pacedNode(t)
-	p := &paces{}
+	p := &throttle{}
 	method := n.Registry.ByName("Counters.Do")
-	for i := range 4 * maxPaces {
+	for i := range 4 * maxThrottleKeys {
 		call := &entity.Call{Method: method, Req: &DoRequest{}, Caller: entity.Caller{Number: uint64(i)}}
 		if !p.take(call, time.Millisecond) {
 			t.Fatal("a caller's first call was not heard")
 		}
-		if got := len(p.heard) + len(p.older); got > 2*maxPaces {
-			t.Fatalf("%d are remembered after %d calls, want at most %d", got, i+1, 2*maxPaces)
+		if got := len(p.current) + len(p.previous); got > 2*maxThrottleKeys {
+			t.Fatalf("%d are remembered after %d calls, want at most %d", got, i+1, 2*maxThrottleKeys)
 		}
 	}
 	call := &entity.Call{Method: method, Req: &DoRequest{}, Caller: entity.Caller{Number: 1}}
 	for i := range 3 {
-		p.take(call, time.Duration(i+1)*paceTurn)
+		p.take(call, time.Duration(i+1)*throttlePeriod)
 	}
-	if got := len(p.heard) + len(p.older); got > 2 {
+	if got := len(p.current) + len(p.previous); got > 2 {
 		t.Errorf("%d are remembered long after, want the last two", got)
 	}
 }

@@ -8,19 +8,19 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// A reader handles events in any order that a Follower allows, and checks theirs.
-type reader struct {
-	*office
+// A backfillConsumer handles events in any order that a Follower allows, and checks theirs.
+type backfillConsumer struct {
+	*fakeConsumer
 	t    *testing.T
 	last map[entity.Ref]uint64 // the newest event of each log that it has handled
 	most int                   // events that were being handled at once
 }
 
-func (r *reader) Handle(e entity.JournalEntry, done func(error)) {
+func (r *backfillConsumer) Handle(e entity.JournalEntry, done func(error)) {
 	if e.Seq > r.last[e.Ref]+1 {
 		r.t.Fatalf("event %d of %s came after %d", e.Seq, e.Ref, r.last[e.Ref])
 	}
-	r.office.Handle(e, func(err error) {
+	r.fakeConsumer.Handle(e, func(err error) {
 		r.last[e.Ref] = max(r.last[e.Ref], e.Seq)
 		done(err)
 	})
@@ -43,9 +43,9 @@ func TestANewFollowerReadsAllLogsWhileItFollows(t *testing.T) {
 	for i := range uint64(logs) {
 		say(i+1, 1+rng.IntN(4))
 	}
-	say(long, 5*maxPast) // One log does not fit into the memory.
+	say(long, 5*maxBackfillEvents) // One log does not fit into the memory.
 	n.settle()
-	r := &reader{office: &office{}, t: t, last: map[entity.Ref]uint64{}}
+	r := &backfillConsumer{fakeConsumer: &fakeConsumer{}, t: t, last: map[entity.Ref]uint64{}}
 	n.config.Consumers = map[string]Consumer{"historian": r}
 	n.start()
 	for i := 0; i < 3000 || len(r.open) > 0; i++ {
@@ -64,7 +64,7 @@ func TestANewFollowerReadsAllLogsWhileItFollows(t *testing.T) {
 		if i%10 == 0 {
 			n.Tick()
 		}
-		n.pass(pastPause)
+		n.pass(backfillPause)
 		n.settle()
 	}
 	for i := range uint64(2 * logs) {
@@ -73,10 +73,10 @@ func TestANewFollowerReadsAllLogsWhileItFollows(t *testing.T) {
 			t.Errorf("%s: the last event that came is %d, want %d", ref, got, want)
 		}
 	}
-	if r.most > maxPast+maxPast/2 {
+	if r.most > maxBackfillEvents+maxBackfillEvents/2 {
 		t.Errorf("%d events of the past were in memory", r.most)
 	}
-	if f := n.followers.byName["historian"]; f.come.Load().Read != nil {
+	if f := n.consumers.byName["historian"]; f.progress.Load().Read != nil {
 		t.Error("it still reads the logs")
 	}
 	n.Tick()

@@ -13,7 +13,7 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 		return
 	}
 	asked := r.Clock.Elapsed()
-	r.ask(call.Caller, forQueries, call.Canceled, func(refusal *entity.Error) {
+	r.enqueueRead(call.Caller, forQueries, call.Canceled, func(refusal *entity.Error) {
 		if refusal == nil && call.Canceled != nil && r.Clock.Elapsed()-asked > maxQueryTime {
 			r.metrics.overloaded.Inc()
 			refusal = errTooSlow
@@ -23,24 +23,24 @@ func (r *Replica) Query(call *entity.Call, done func(entity.Result)) {
 			return
 		}
 		view, began := r.reader(call.To), r.Clock.Elapsed()
-		defer r.giveBack(view)
-		read := &reading{store: meter{Reader: view}, index: lazyIndex{of: r}, warden: warden{of: r, began: began, gone: call.Canceled}}
+		defer r.closeView(view)
+		read := &queryReaders{store: meteredReader{Reader: view}, index: lazyIndex{of: r}, watchdog: watchdog{replica: r, began: began, canceled: call.Canceled}}
 		out := r.Registry.Query(&read.store, call, entity.Env{
-			Now: r.Now(), SystemTime: r.Clock.Now(), Policy: policy, Online: r.Online, Rooms: r.Rooms, LastWrite: r.written.last, Incarnation: r.Storage.Incarnation(),
-			Index: read.withIndex(), Watchdog: &read.warden,
+			Now: r.Now(), SystemTime: r.Clock.Now(), Policy: policy, Online: r.Online, Rooms: r.Rooms, LastWrite: r.lastWrites.last, Incarnation: r.Storage.Incarnation(),
+			Index: read.withIndex(), Watchdog: &read.watchdog,
 		})
 		read.index.close()
-		read.warden.end()
-		r.note(call.Method.Name, &out)
+		read.watchdog.end()
+		r.recordFaults(call.Method.Name, &out)
 		done(entity.Result{Reply: out.Reply, Err: out.Err, Rows: read.store.rows, Bytes: read.store.bytes, Took: r.Clock.Elapsed() - began})
 	})
 }
 
-// ask calls answer in the pool when it is the caller's turn. answer gets a refusal instead
+// enqueueRead calls answer in the pool when it is the caller's turn. answer gets a refusal instead
 // if too many queries are waiting, or if the caller has disconnected meanwhile.
-func (r *Replica) ask(who entity.Caller, why errand, gone func() bool, answer func(refusal *entity.Error)) {
-	r.entered.Add(1)
-	refusal := r.lines.add(who, why, question{answer, gone}, func() bool { return r.Scheduler.Query(r.answerNext) })
+func (r *Replica) enqueueRead(who entity.Caller, why readClass, gone func() bool, answer func(refusal *entity.Error)) {
+	r.inFlight.Add(1)
+	refusal := r.queue.add(who, why, readTask{answer, gone}, func() bool { return r.Scheduler.Query(r.runNextRead) })
 	if refusal != nil {
 		r.metrics.overloaded.Inc()
 		r.reply(answer, refusal)
@@ -55,38 +55,38 @@ func (r *Replica) WithView(who entity.Caller, look func(v *entity.View)) *entity
 		return errNoTenant
 	}
 	done := make(chan *entity.Error, 1)
-	r.ask(who, forQueries, nil, func(refusal *entity.Error) {
+	r.enqueueRead(who, forQueries, nil, func(refusal *entity.Error) {
 		if refusal != nil {
 			done <- refusal
 			return
 		}
 		view := r.Storage.Snapshot()
-		defer r.giveBack(view)
+		defer r.closeView(view)
 		out := r.Registry.WithView(view, who, entity.Env{
-			Now: r.Now(), SystemTime: r.Clock.Now(), Policy: policy, LastWrite: r.written.last, Incarnation: r.Storage.Incarnation(),
+			Now: r.Now(), SystemTime: r.Clock.Now(), Policy: policy, LastWrite: r.lastWrites.last, Incarnation: r.Storage.Incarnation(),
 		}, look)
-		r.note("a look at a user", &out)
+		r.recordFaults("a look at a user", &out)
 		done <- out.Err
 	})
 	return <-done
 }
 
-// errGone is the result of queries whose callers have disconnected.
-var errGone = entity.Errorf(entity.Expired, "the caller has disconnected")
+// errDisconnected is the result of queries whose callers have disconnected.
+var errDisconnected = entity.Errorf(entity.Expired, "the caller has disconnected")
 
-// answerNext runs the next question, and then those that have let their turn pass because of it.
-func (r *Replica) answerNext() {
+// runNextRead runs the next question, and then those that have let their turn pass because of it.
+func (r *Replica) runNextRead() {
 	for again := true; again; {
-		q, of, gone := r.lines.next()
+		q, of, gone := r.queue.next()
 		for _, left := range gone {
 			r.metrics.dropped.Inc()
-			r.reply(left.answer, errGone)
+			r.reply(left.run, errDisconnected)
 		}
 		if of == nil {
 			return
 		}
-		r.reply(q.answer, nil)
-		again = r.lines.answered(of)
+		r.reply(q.run, nil)
+		again = r.queue.finish(of)
 	}
 }
 
@@ -106,7 +106,7 @@ func (r *Replica) Positions(viewer entity.Caller, gone func() bool, refs []entit
 		fail(errNoTenant)
 		return
 	}
-	r.ask(viewer, forLogs, gone, func(refusal *entity.Error) {
+	r.enqueueRead(viewer, forLogs, gone, func(refusal *entity.Error) {
 		if refusal != nil {
 			fail(refusal)
 			return
@@ -115,8 +115,8 @@ func (r *Replica) Positions(viewer entity.Caller, gone func() bool, refs []entit
 		for i, ref := range refs {
 			view := r.positionReader(ref)
 			all[i] = r.Registry.Position(view, ref, viewer, policy, r.Storage.Incarnation())
-			r.giveBack(view)
-			r.noteRead(ref, all[i].Fault)
+			r.closeView(view)
+			r.recordReadFault(ref, all[i].Fault)
 		}
 		done(all)
 	})
@@ -130,21 +130,21 @@ func (r *Replica) Replay(viewer entity.Caller, gone func() bool, ref entity.Ref,
 		done(entity.Page{Err: entity.Errorf(entity.NotFound, "there is no such log, or you may not read it")})
 		return
 	}
-	r.ask(viewer, forLogs, gone, func(refusal *entity.Error) {
+	r.enqueueRead(viewer, forLogs, gone, func(refusal *entity.Error) {
 		if refusal != nil {
 			done(entity.Page{Err: refusal})
 			return
 		}
 		view := r.reader(ref)
 		page := r.Registry.Replay(view, ref, viewer, policy, after, limit)
-		r.giveBack(view)
-		r.noteRead(ref, page.Fault)
+		r.closeView(view)
+		r.recordReadFault(ref, page.Fault)
 		done(page)
 	})
 }
 
-// noteRead logs and counts a log that could not be read.
-func (r *Replica) noteRead(ref entity.Ref, fault error) {
+// recordReadFault logs and counts a log that could not be read.
+func (r *Replica) recordReadFault(ref entity.Ref, fault error) {
 	if fault != nil {
 		r.metrics.unreadable.Inc()
 		r.Log.Error("a log could not be read", "kind", ref.Kind.String(), "error", fault)
@@ -155,25 +155,25 @@ func (r *Replica) noteRead(ref entity.Ref, fault error) {
 // durable.
 func (r *Replica) reader(ref entity.Ref) entity.Snapshot {
 	if r.Mutant.Is(mutant.UndurableQuery) {
-		return r.core.Load().undurable(ref)
+		return r.core.Load().dirtyView(ref)
 	}
 	return r.Storage.Snapshot()
 }
 
 func (r *Replica) positionReader(ref entity.Ref) entity.Snapshot {
 	if r.Mutant.Is(mutant.UndurablePosition) {
-		return r.core.Load().undurable(ref)
+		return r.core.Load().dirtyView(ref)
 	}
 	return r.Storage.Snapshot()
 }
 
-// undurable returns a view with the rows in an entity's memory. Only mutants use it.
-func (c *Core) undurable(ref entity.Ref) entity.Snapshot {
+// dirtyView returns a view with the rows in an entity's memory. Only mutants use it.
+func (c *Core) dirtyView(ref entity.Ref) entity.Snapshot {
 	view := c.Storage.Snapshot()
 	s := &c.shards[ref.Shard()]
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if b := s.boxes[ref]; b != nil {
+	if b := s.activations[ref]; b != nil {
 		return entity.UndurableView(b.memory, view)
 	}
 	return view

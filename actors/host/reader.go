@@ -21,14 +21,14 @@ type Reader struct {
 // Open runs a Replica until Stop. It sets cfg.Scheduler. Without cfg.Clock it uses that of the machine.
 func Open(cfg Config) (r *Reader, err error) {
 	r = &Reader{queries: make(chan func(), maxWaiting+1)} // One more for timers.tick.
-	if cfg.Scheduler = (pool{r: r}); cfg.Clock == nil {
+	if cfg.Scheduler = (queryPool{r: r}); cfg.Clock == nil {
 		cfg.Clock = SystemClock()
 	}
 	if r.Replica, err = NewReplica(cfg); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	r.stop, r.contains, r.lines.atOnce = cancel, true, runtime.GOMAXPROCS(0) // Half of the pool.
+	r.stop, r.recoversPanics, r.queue.maxRunning = cancel, true, runtime.GOMAXPROCS(0) // Half of the pool.
 	for range 2 * runtime.GOMAXPROCS(0) {
 		r.running.Go(func() { r.answer(ctx) })
 	}
@@ -49,7 +49,7 @@ func (r *Reader) Stop() {
 }
 
 // Answering reports whether any query has not been answered.
-func (r *Reader) Answering() bool { return r.entered.Load() > 0 }
+func (r *Reader) Answering() bool { return r.inFlight.Load() > 0 }
 
 func (r *Reader) answer(ctx context.Context) {
 	for {
@@ -69,41 +69,41 @@ func (r *Reader) index(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-time.After(rest):
-		case <-r.indexer.hurry:
+		case <-r.indexer.wake:
 		}
 		began := time.Now()
 		more := (r.IndexPaused == nil || !r.IndexPaused()) && r.IndexSome()
-		if rest = indexRest * time.Since(began); !more {
-			rest = max(rest, indexEvery)
+		if rest = indexIdleFactor * time.Since(began); !more {
+			rest = max(rest, indexInterval)
 		}
 	}
 }
 
 // CleanIndex returns when the index has no words that were deleted before the call. If that takes longer than patience, the
 // index loses the conversations that it is late with, until it has entered them again.
-func (r *Reader) CleanIndex(ctx context.Context, patience time.Duration) error {
+func (r *Reader) CleanIndex(ctx context.Context, timeout time.Duration) error {
 	wanted := r.journaled.Load()
-	for end := time.Now().Add(patience); !r.indexClean(wanted); {
+	for end := time.Now().Add(timeout); !r.indexClean(wanted); {
 		if !time.Now().Before(end) && r.cleanIndex(wanted) {
 			break
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(indexEvery / 10):
+		case <-time.After(indexInterval / 10):
 		}
 	}
 	return nil
 }
 
-// pool is the Scheduler of a Reader, which runs no entities.
-type pool struct {
+// queryPool is the Scheduler of a Reader, which runs no entities.
+type queryPool struct {
 	Scheduler
 	r *Reader
 }
 
 // Query hands f to the pool.
-func (p pool) Query(f func()) bool {
+func (p queryPool) Query(f func()) bool {
 	if p.r.draining.Load() {
 		return false
 	}
@@ -116,4 +116,4 @@ func (p pool) Query(f func()) bool {
 }
 
 // After runs f later, on a goroutine of its own.
-func (pool) After(d time.Duration, f func()) func() bool { return time.AfterFunc(d, f).Stop }
+func (queryPool) After(d time.Duration, f func()) func() bool { return time.AfterFunc(d, f).Stop }

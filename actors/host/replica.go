@@ -21,61 +21,61 @@ type Replica struct {
 	numbers  map[string]entity.Tenant
 	core     atomic.Pointer[Core] // nil: another node runs the entities
 
-	entered   atomic.Int64  // queries not yet answered, and calls not yet accepted or refused
-	slow      atomic.Int64  // queries that are running, and slow
-	published atomic.Uint64 // the stamp of the last commit whose events have all been published
-	journaled atomic.Uint64 // the last commit with a row in the journal
-	heads     heads
-	lines     lines
-	written   written
-	awaited   awaited
-	indexing  *entity.Consumer // nil: no feature has an index
-	indexer   *indexer         // nil: the node has none
-	time      timekeeper
-	metrics   *metrics
-	contains  bool // panics of callbacks are recovered; does not change after the start
+	inFlight       atomic.Int64  // queries not yet answered, and calls not yet accepted or refused
+	slow           atomic.Int64  // queries that are running, and slow
+	published      atomic.Uint64 // the stamp of the last commit whose events have all been published
+	journaled      atomic.Uint64 // the last commit with a row in the journal
+	heads          headCache
+	queue          fairQueue
+	lastWrites     lastWrites
+	recipients     pendingRecipients
+	indexConsumer  *entity.Consumer // nil: no feature has an index
+	indexer        *indexer         // nil: the node has none
+	time           serverClock
+	metrics        *metrics
+	recoversPanics bool // panics of callbacks are recovered; does not change after the start
 }
 
 // NewReplica opens a store. It numbers new tenants; in a cluster, the leader must have done that.
 func NewReplica(cfg Config) (*Replica, error) {
-	cfg.MaxTellsPerCaller = cmp.Or(cfg.MaxTellsPerCaller, defaultMaxTellsOfOne)
+	cfg.MaxTellsPerCaller = cmp.Or(cfg.MaxTellsPerCaller, defaultMaxTellsPerCaller)
 	cfg.MaxMailbox = cmp.Or(cfg.MaxMailbox, defaultMaxMailbox)
 	cfg.MaxUnreleased = cmp.Or(cfg.MaxUnreleased, defaultMaxUnreleased)
-	cfg.MaxIndexJobs = cmp.Or(cfg.MaxIndexJobs, defaultMaxChores)
+	cfg.MaxIndexJobs = cmp.Or(cfg.MaxIndexJobs, defaultMaxIndexJobs)
 	cfg.MaxUnreleasedBytes = cmp.Or(cfg.MaxUnreleasedBytes, DefaultMaxUnreleasedBytes)
 	cfg.MaxLoadedBytes = cmp.Or(cfg.MaxLoadedBytes, defaultMaxLoadedBytes)
 	cfg.IdleAfter = cmp.Or(cfg.IdleAfter, defaultIdleAfter)
 	cfg.ShortIdleAfter = cmp.Or(cfg.ShortIdleAfter, defaultBriefAfter)
 	if cfg.Listener == nil {
-		cfg.Listener = nobody{}
+		cfg.Listener = nopListener{}
 	}
-	r := &Replica{Config: cfg, metrics: newMetrics(), indexing: cfg.Registry.Indexer()}
+	r := &Replica{Config: cfg, metrics: newMetrics(), indexConsumer: cfg.Registry.Indexer()}
 	view := cfg.Storage.Snapshot()
-	defer r.giveBack(view)
-	stamp, last, err := entity.ReadRevision(view)
+	defer r.closeView(view)
+	revision, last, err := entity.ReadRevision(view)
 	if err != nil {
 		return nil, fmt.Errorf("read the last commit: %w", err)
 	}
-	r.written.before = stamp
-	r.published.Store(stamp)
-	r.logMove(r.time.start(hurried(cfg.Clock, cfg.ClockSpeed), last, cfg.TrustClock), "it follows time servers")
-	if err := r.intern(view, stamp); err != nil {
+	r.lastWrites.before = revision
+	r.published.Store(revision)
+	r.logMove(r.time.start(newFastClock(cfg.Clock, cfg.ClockSpeed), last, cfg.TrustClock), "it follows time servers")
+	if err := r.numberTenants(view, revision); err != nil {
 		return nil, err
 	}
 	journaled, err := entity.LastJournal(view)
 	if r.journaled.Store(journaled); err != nil {
 		return nil, fmt.Errorf("read the journal: %w", err)
 	}
-	return r, errors.Join(checkPaces(cfg.Registry), r.openIndex(stamp, last))
+	return r, errors.Join(checkPaces(cfg.Registry), r.openIndex(revision, last))
 }
 
-type nobody struct{}
+type nopListener struct{}
 
-func (nobody) Published(*entity.Event) {}
-func (nobody) Released()               {}
+func (nopListener) Published(*entity.Event) {}
+func (nopListener) Released()               {}
 
-// intern gives each configured tenant a number, which never changes.
-func (r *Replica) intern(view entity.Reader, stamp uint64) (err error) {
+// numberTenants gives each configured tenant a number, which never changes.
+func (r *Replica) numberTenants(view entity.Reader, revision uint64) (err error) {
 	var writes []entity.Write
 	if r.numbers, writes, err = NumberTenants(view, r.RetentionHashes()); err != nil {
 		return err
@@ -84,7 +84,7 @@ func (r *Replica) intern(view entity.Reader, stamp uint64) (err error) {
 	for name, t := range r.numbers {
 		r.policies[t] = r.Tenants[name]
 	}
-	if len(writes) > 0 || stamp == 0 { // What seems new may only have been lost.
+	if len(writes) > 0 || revision == 0 { // What seems new may only have been lost.
 		err = entity.CheckNode(view)
 	}
 	if err != nil || len(writes) == 0 {
@@ -140,26 +140,26 @@ func (r *Replica) policyOf(call *entity.Call) *policy.Policy {
 	return r.policies[call.To.Tenant]
 }
 
-// announce passes durable events, or signals, to the listener.
-func (r *Replica) announce(events []*entity.Event) {
+// publishAll passes durable events, or signals, to the listener.
+func (r *Replica) publishAll(events []*entity.Event) {
 	for _, e := range events {
 		if e.Seq != 0 && !r.Mutant.Is(mutant.StaleHead) {
-			r.heads.moved(e)
+			r.heads.update(e)
 		}
 		r.publish(e)
 	}
 }
 
-// announced ends a group, whose commit has a stamp if it has written something.
-func (r *Replica) announced(stamp uint64) {
-	if stamp != 0 {
-		r.published.Store(stamp)
+// finishCommit ends a group, whose commit has a stamp if it has written something.
+func (r *Replica) finishCommit(revision uint64) {
+	if revision != 0 {
+		r.published.Store(revision)
 	}
 	r.flush()
 }
 
-// giveBack closes a view. This only fails if the store has failed.
-func (r *Replica) giveBack(view entity.Snapshot) {
+// closeView closes a view. This only fails if the store has failed.
+func (r *Replica) closeView(view entity.Snapshot) {
 	if err := view.Close(); err != nil {
 		r.Fatal(err)
 	}

@@ -65,7 +65,7 @@ func TestTooManyBytesThatWaitRefuseClients(t *testing.T) {
 }
 
 func TestAGroupEndsWhenItIsFull(t *testing.T) {
-	queue := []item{{bytes: maxGroupBytes - 1}, {bytes: 1}, {bytes: 1}}
+	queue := []commitItem{{bytes: maxGroupBytes - 1}, {bytes: 1}, {bytes: 1}}
 	g := &Group{}
 	if n := g.add(queue); n != 2 {
 		t.Errorf("a group took %d outcomes, want 2", n)
@@ -264,7 +264,7 @@ func TestEntitiesThatDoNotExistDoNotStayInMemory(t *testing.T) {
 		n.submit("x", 1+id*0x9E3779B1%(1<<40), Refuse(denied))
 		if id%1000 == 0 {
 			n.run()
-			if got := n.boxes(); got > 0 {
+			if got := n.activations(); got > 0 {
 				t.Fatalf("%d entities are in memory", got)
 			}
 			n.settle()
@@ -272,7 +272,7 @@ func TestEntitiesThatDoNotExistDoNotStayInMemory(t *testing.T) {
 		}
 	}
 	n.settle()
-	if got := n.boxes(); got > 0 {
+	if got := n.activations(); got > 0 {
 		t.Errorf("%d entities are in memory", got)
 	}
 }
@@ -285,7 +285,7 @@ func TestIdleEntitiesArePutAwayButNoneWithSomethingPending(t *testing.T) {
 		t.Helper()
 		n.pass(d)
 		n.Tick()
-		if got := n.boxes(); got != want {
+		if got := n.activations(); got != want {
 			t.Errorf("%s: %d entities in memory, want %d", what, got, want)
 		}
 	}
@@ -321,7 +321,7 @@ func TestBriefEntitiesArePutAwaySooner(t *testing.T) {
 	}{{999 * time.Millisecond, 2}, {time.Millisecond, 1}, {time.Minute, 0}} {
 		n.pass(step.pass)
 		n.Tick()
-		if got := n.boxes(); got != step.want {
+		if got := n.activations(); got != step.want {
 			t.Errorf("after %v more: %d entities in memory, want %d", step.pass, got, step.want)
 		}
 	}

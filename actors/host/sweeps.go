@@ -10,46 +10,46 @@ import (
 	"kith/actors/entity"
 )
 
-// sweeps deletes what no timer of an entity deletes in time: dead letters, notes of tells, and data whose time has
+// sweeper deletes what no timer of an entity deletes in time: dead letters, notes of tells, and data whose time has
 // become shorter because the policy has changed. Entities set their timers by the policy of that
 // moment, or none if the data was to stay. So all entities of the tenant are swept once. Only Tick
 // uses it.
-type sweeps struct {
+type sweeper struct {
 	core    *Core
 	tenants []entity.Tenant // whose entities are still to be swept
 	shard   uint16          // the place in the first of them
-	place   []byte
+	cursor  []byte
 	running atomic.Int64                  // entities that are being swept
 	since   atomic.Pointer[time.Duration] // when the first of the tenants was begun, by Clock.Elapsed; nil: there are none
 
-	letters time.Duration // when dead letters were last looked at, by Clock.Elapsed
+	lastDeadLetterSweep time.Duration // when dead letters were last looked at, by Clock.Elapsed
 
-	notes entity.InboxScan
+	inboxScan entity.InboxScan
 }
 
 const (
 	// sweptPerTick is how many entities are swept in a second. 64: a million in four hours, with
 	// less than a hundredth of a core.
 	sweptPerTick = 64
-	// lettersEvery is how often old dead letters are deleted, and maxLetters how many of a shard at
+	// deadLetterSweepInterval is how often old dead letters are deleted, and maxSweptDeadLetters how many of a shard at
 	// once.
-	lettersEvery = time.Hour
-	maxLetters   = 1000
+	deadLetterSweepInterval = time.Hour
+	maxSweptDeadLetters     = 1000
 	// seeksPerTick bounds the search for notes of tells. An entity takes one or two seeks: a million take half an hour.
 	seeksPerTick = 1000
-	// sweptLetters is their class in the metrics.
-	sweptLetters = "dead_letters"
+	// sweptDeadLetters is their class in the metrics.
+	sweptDeadLetters = "dead_letters"
 )
 
 // start finds the tenants whose policies have changed since their entities were last swept. Until the
 // sweep ends they count as swept by no policy, because it may be changed back meanwhile.
-func (s *sweeps) start(view entity.Reader) error {
+func (s *sweeper) start(view entity.Reader) error {
 	swept, err := entity.ReadSwept(view)
 	if err != nil {
 		return fmt.Errorf("read how tenants were swept: %w", err)
 	}
 	c := s.core
-	s.notes.First = uint16(c.stamp % entity.Shards) // So that a server which often restarts gets to all shards.
+	s.inboxScan.First = uint16(c.revision % entity.Shards) // So that a server which often restarts gets to all shards.
 	var writes []entity.Write
 	for _, name := range slices.Sorted(maps.Keys(c.numbers)) {
 		t := c.numbers[name]
@@ -65,10 +65,10 @@ func (s *sweeps) start(view entity.Reader) error {
 	return c.commit(writes)
 }
 
-// lateness returns for how long data may have outlived its time because the server is behind. All
+// retentionLag returns for how long data may have outlived its time because the server is behind. All
 // timers count, because accounts and messages that delete themselves have timers of their own.
-func (c *Core) lateness() (late time.Duration) {
-	if since := c.sweeps.since.Load(); since != nil {
+func (c *Core) retentionLag() (late time.Duration) {
+	if since := c.sweeper.since.Load(); since != nil {
 		late = c.Clock.Elapsed() - *since
 	}
 	for shard := range c.timers.oldest {
@@ -79,24 +79,24 @@ func (c *Core) lateness() (late time.Duration) {
 	return late
 }
 
-func (s *sweeps) tick() {
+func (s *sweeper) tick() {
 	if len(s.tenants) > 0 && s.running.Load() == 0 {
 		if err := s.next(); err != nil {
 			s.core.metrics.unreadable.Inc()
 			s.core.Log.Error("the entities of a tenant cannot be read; old data may stay until they are used", "error", err)
-			s.tenants, s.shard, s.place = s.tenants[1:], 0, nil
+			s.tenants, s.shard, s.cursor = s.tenants[1:], 0, nil
 		}
 	}
 	if len(s.tenants) == 0 {
 		s.since.Store(nil)
 	}
-	if err := s.forgetNotes(); err != nil {
+	if err := s.sweepInboxes(); err != nil {
 		s.core.metrics.unreadable.Inc()
 		s.core.Log.Error("the notes of received tells cannot be read; some may stay", "error", err)
 	}
-	if now := s.core.Clock.Elapsed(); now-s.letters >= lettersEvery {
-		s.letters = now
-		if err := s.dropLetters(); err != nil {
+	if now := s.core.Clock.Elapsed(); now-s.lastDeadLetterSweep >= deadLetterSweepInterval {
+		s.lastDeadLetterSweep = now
+		if err := s.sweepDeadLetters(); err != nil {
 			s.core.metrics.unreadable.Inc()
 			s.core.Log.Error("dead letters cannot be read", "error", err)
 		}
@@ -105,56 +105,56 @@ func (s *sweeps) tick() {
 
 // next sweeps the next entities of the first tenant. After the last one it stores that the tenant
 // is done.
-func (s *sweeps) next() error {
+func (s *sweeper) next() error {
 	c, tenant := s.core, s.tenants[0]
 	view := c.Storage.Snapshot()
-	defer c.giveBack(view)
+	defer c.closeView(view)
 	for left := sweptPerTick; s.shard < entity.Shards; s.shard++ {
-		err := entity.Entities(view, s.shard, tenant, s.place, func(ref entity.Ref, next []byte) bool {
-			s.place = next
+		err := entity.Entities(view, s.shard, tenant, s.cursor, func(ref entity.Ref, next []byte) bool {
+			s.cursor = next
 			s.running.Add(1)
-			c.post(ref, &Job{sweeps: true, done: func(entity.Result) { s.running.Add(-1) }}, 0)
+			c.post(ref, &Job{isSweep: true, done: func(entity.Result) { s.running.Add(-1) }}, 0)
 			left--
 			return left > 0
 		})
 		if err != nil || left == 0 {
 			return err
 		}
-		s.place = nil
+		s.cursor = nil
 	}
 	if s.running.Load() > 0 {
 		return nil // The last ones may not be durable yet.
 	}
 	for name, t := range c.numbers {
 		if t == tenant {
-			c.enqueueWrites(0, item{out: entity.Outcome{Writes: []entity.Write{entity.TenantRow(name, t, c.Registry.RetentionHash(c.policies[t]))}}})
+			c.enqueueWrites(0, commitItem{out: entity.Outcome{Writes: []entity.Write{entity.TenantRow(name, t, c.Registry.RetentionHash(c.policies[t]))}}})
 		}
 	}
 	s.tenants, s.shard = s.tenants[1:], 0
 	return nil
 }
 
-// forgetNotes goes through the store once after each start, and deletes the notes of tells that have left the outbox. The job
+// sweepInboxes goes through the store once after each start, and deletes the notes of tells that have left the outbox. The job
 // that does so at once is only in memory: a crash loses it, and a backup lacks it.
-func (s *sweeps) forgetNotes() error {
-	if s.notes.Done {
+func (s *sweeper) sweepInboxes() error {
+	if s.inboxScan.Done {
 		return nil
 	}
 	c := s.core
 	view := c.Storage.Snapshot()
-	defer c.giveBack(view)
-	return s.notes.Next(view, seeksPerTick, func(t *entity.Tell) {
+	defer c.closeView(view)
+	return s.inboxScan.Next(view, seeksPerTick, func(t *entity.Tell) {
 		if c.policies[t.Call.To.Tenant] != nil && !c.outbox.holds(t) {
-			c.post(t.Call.To, &Job{tell: t, forget: true}, 0)
+			c.post(t.Call.To, &Job{tell: t, clearsInbox: true}, 0)
 		}
 	})
 }
 
-// dropLetters deletes the dead letters that their tenants no longer keep.
-func (s *sweeps) dropLetters() error {
+// sweepDeadLetters deletes the dead letters that their tenants no longer keep.
+func (s *sweeper) sweepDeadLetters() error {
 	c := s.core
 	view := c.Storage.Snapshot()
-	defer c.giveBack(view)
+	defer c.closeView(view)
 	for shard := range uint16(entity.Shards) {
 		var writes []entity.Write
 		err := entity.ReadDeadLetters(view, shard, func(p entity.DeadLetter) bool {
@@ -162,13 +162,13 @@ func (s *sweeps) dropLetters() error {
 			if policy != nil && c.Now().Sub(p.ParkedAt) >= entity.DeadLetterTTL.Of(policy) {
 				writes = append(writes, p.Delete())
 			}
-			return len(writes) < maxLetters
+			return len(writes) < maxSweptDeadLetters
 		})
 		if err != nil {
 			return fmt.Errorf("read the dead letters of shard %d: %w", shard, err)
 		}
 		if len(writes) > 0 {
-			c.enqueueWrites(shard, item{out: entity.Outcome{Writes: writes, Swept: []entity.SweepCount{{Class: sweptLetters, Count: len(writes)}}}})
+			c.enqueueWrites(shard, commitItem{out: entity.Outcome{Writes: writes, Swept: []entity.SweepCount{{Class: sweptDeadLetters, Count: len(writes)}}}})
 		}
 	}
 	return nil

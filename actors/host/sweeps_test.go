@@ -42,7 +42,7 @@ func TestAShorterTimeAppliesToOldData(t *testing.T) {
 	}
 
 	n.start()
-	if left := n.sweeps.tenants; len(left) > 0 {
+	if left := n.sweeper.tenants; len(left) > 0 {
 		t.Errorf("the tenants %v are swept again after another start, although their policies are the same", left)
 	}
 }
@@ -94,7 +94,7 @@ func TestMetricsSayWhatWasSweptAndHowLateThatIs(t *testing.T) {
 	n.numbers(1, Note(1), Note(1), Note(1), Say("x"))
 	n.pass(aDay + 3*time.Hour)
 	n.Tick() // The sweep begins, and is held up.
-	if late := n.lateness(); late < 2*time.Hour || late > 3*time.Hour {
+	if late := n.retentionLag(); late < 2*time.Hour || late > 3*time.Hour {
 		t.Errorf("it is %v late, want two to three hours", late)
 	}
 	n.settle()
@@ -103,18 +103,18 @@ func TestMetricsSayWhatWasSweptAndHowLateThatIs(t *testing.T) {
 	if err := n.metrics.swept.WithLabelValues(entity.SweptChanges).Write(&changes); err != nil {
 		t.Fatal(err)
 	}
-	if late, swept := n.lateness(), changes.Counter.GetValue(); late != 0 || swept != 3 {
+	if late, swept := n.retentionLag(), changes.Counter.GetValue(); late != 0 || swept != 3 {
 		t.Errorf("it is %v late and has deleted %v changes, want 0 and 3", late, swept)
 	}
 
 	n.keepChanges(2 * aDay)
-	if n.pass(2 * time.Hour); n.lateness() != 2*time.Hour {
-		t.Errorf("after a change of the policy it is %v late, want 2h", n.lateness())
+	if n.pass(2 * time.Hour); n.retentionLag() != 2*time.Hour {
+		t.Errorf("after a change of the policy it is %v late, want 2h", n.retentionLag())
 	}
 	for range 3 {
 		n.tick()
 	}
-	if late := n.lateness(); late != 0 {
+	if late := n.retentionLag(); late != 0 {
 		t.Errorf("after all were swept it is %v late", late)
 	}
 }

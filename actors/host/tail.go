@@ -10,26 +10,26 @@ import (
 	"kith/actors/entity"
 )
 
-// tails are the operators who watch what happens (kith tail --all). Each is a follower who reads the
+// tailSet are the operators who watch what happens (kith tail --all). Each is a follower who reads the
 // journal, and keeps its own place: a commit. While somebody watches, the journal has all events.
-type tails struct {
+type tailSet struct {
 	any atomic.Bool
 
 	mu   sync.Mutex // guards what is below
-	open map[string]tail
+	open map[string]tailCursor
 }
 
-// A tail is the place of somebody who watches.
-type tail struct {
+// A tailCursor is the place of somebody who watches.
+type tailCursor struct {
 	commit uint64        // they have seen everything up to it
 	asked  time.Duration // when they last asked for more, by Clock.Elapsed
 	reads  bool          // it is recorded that they read messages
 }
 
 const (
-	// tailPatience is how long the journal waits for somebody who watches. 10 s: clients ask
+	// tailTimeout is how long the journal waits for somebody who watches. 10 s: clients ask
 	// several times a second.
-	tailPatience = 10 * time.Second
+	tailTimeout = 10 * time.Second
 	// maxTail bounds the events of one answer. 1,000: nobody can read more in half a second.
 	maxTail = 1000
 )
@@ -61,7 +61,7 @@ func (c *Core) Tail(q TailRequest) (t Tail, err error) {
 		t.Recorded = true
 	}
 	view := c.Storage.Snapshot()
-	defer c.giveBack(view)
+	defer c.closeView(view)
 	if t.Commit, _, err = entity.ReadRevision(view); err != nil || q.After == 0 {
 		return t, err
 	}
@@ -76,7 +76,7 @@ func (c *Core) Tail(q TailRequest) (t Tail, err error) {
 				return false
 			}
 			event, fault := c.Registry.EventAt(view, e, c.policies[e.Ref.Tenant])
-			if c.noteRead(e.Ref, fault); event != nil {
+			if c.recordReadFault(e.Ref, fault); event != nil {
 				t.Events = append(t.Events, event)
 			}
 		}
@@ -97,28 +97,28 @@ func (c *Core) watchable(ref entity.Ref) bool {
 
 // ask notes a question. It returns the last commit whose events the journal may lack, and whether it is
 // recorded already that they read messages.
-func (ts *tails) ask(q TailRequest, c *Core) (dropped uint64, reads bool) {
+func (ts *tailSet) ask(q TailRequest, c *Core) (dropped uint64, reads bool) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	if ts.open == nil {
-		ts.open = map[string]tail{}
+		ts.open = map[string]tailCursor{}
 	}
 	before, known := ts.open[q.Who]
 	if !known {
 		dropped = c.published.Load() // Until now, nothing was written for them.
 	}
-	ts.open[q.Who] = tail{q.After, c.Clock.Elapsed(), q.Reads != nil}
+	ts.open[q.Who] = tailCursor{q.After, c.Clock.Elapsed(), q.Reads != nil}
 	ts.any.Store(true)
 	return dropped, before.reads
 }
 
 // seen returns the last commit that everybody who watches has seen, at most the given one. It forgets
 // those who no longer ask.
-func (ts *tails) seen(now time.Duration, most uint64) uint64 {
+func (ts *tailSet) seen(now time.Duration, most uint64) uint64 {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	for who, t := range ts.open {
-		if now-t.asked > tailPatience {
+		if now-t.asked > tailTimeout {
 			delete(ts.open, who)
 		} else {
 			most = min(most, t.commit)

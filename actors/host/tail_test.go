@@ -45,7 +45,7 @@ func TestWhoeverWatchesSeesEachEventOnceAndOthersWaitForNobody(t *testing.T) {
 
 	n.submit("a", 1, Say("z"))
 	n.settle()
-	n.pass(tailPatience + time.Second)
+	n.pass(tailTimeout + time.Second)
 	n.Tick()
 	n.settle()
 	n.wantJournal("when she is gone", 0)

@@ -24,17 +24,17 @@ type outbox struct {
 	core *Core
 
 	replaying atomic.Int64 // replayed dead letters that are still in the outbox
-	debtors   atomic.Int64 // callers who owe too much
+	overLimit atomic.Int64 // callers who owe too much
 
-	mu    sync.Mutex // guards what is below
-	pairs map[pair]*pairQueue
-	to    map[entity.Ref]int // by receiver: how many entities have tells for it
-	deaf  map[entity.Ref]int // of these, those whose first tell has a method that this server does not know
+	mu      sync.Mutex // guards what is below
+	pairs   map[pair]*pairQueue
+	to      map[entity.Ref]int // by receiver: how many entities have tells for it
+	blocked map[entity.Ref]int // of these, those whose first tell has a method that this server does not know
 
-	long   map[entity.Ref]int    // by sender: the pairs with more tells than are in memory
-	floods map[entity.Ref]*flood // by caller
-	owed   map[entity.Ref]owing  // by caller
-	sent   map[entity.Ref]int    // by sender: its undelivered tells to entities
+	spilled  map[entity.Ref]int          // by sender: the pairs with more tells than are in memory
+	callers  map[entity.Ref]*callerTells // by caller
+	backlogs map[entity.Ref]backlog      // by caller
+	sent     map[entity.Ref]int          // by sender: its undelivered tells to entities
 }
 
 type pair struct{ from, to entity.Ref }
@@ -51,7 +51,7 @@ type pairQueue struct {
 	waiting bool           // the first one is waiting now
 
 	callers []entity.Ref // whose tells have waited in it, at most maxCallers
-	runsIn  *flood       // where the first one counts while it runs
+	runsIn  *callerTells // where the first one counts while it runs
 	held    bool         // it waits for a turn of one of the callers
 }
 
@@ -65,9 +65,9 @@ const (
 	maxRetryAfter = 10 * time.Second
 	// maxTaskRetryAfter is the same for tasks: another server may be down for hours.
 	maxTaskRetryAfter = 5 * time.Minute
-	// spread is the number of different delays for tasks, so that not all entities retry
+	// jitterSteps is the number of different delays for tasks, so that not all entities retry
 	// at the same time.
-	spread = 16
+	jitterSteps = 16
 )
 
 // maxQueued bounds the tells of a pair that are in memory, except replayed dead letters.
@@ -76,8 +76,8 @@ const maxQueued = 32
 
 func pairOf(t *entity.Tell) pair { return pair{t.From, t.Call.To} }
 
-// resume loads the tells that were not delivered when the node stopped.
-func (c *Core) resume(view entity.Reader) error {
+// resumeOutbox loads the tells that were not delivered when the node stopped.
+func (c *Core) resumeOutbox(view entity.Reader) error {
 	if c.Mutant.Is(mutant.OutboxNotResumed) {
 		return nil
 	}
@@ -102,8 +102,8 @@ func (o *outbox) add(t *entity.Tell) {
 	q := o.pair(t)
 	freed, more := o.join(q, t), q.more
 	first := q.queue(t) && len(q.tells) == 1
-	o.countLong(pairOf(t), more, q.more)
-	o.owe(t, 1)
+	o.countSpilled(pairOf(t), more, q.more)
+	o.countBacklog(t, 1)
 	o.mu.Unlock()
 	o.core.metrics.tells.Inc()
 	if freed != nil {
@@ -118,7 +118,7 @@ func (o *outbox) add(t *entity.Tell) {
 func (o *outbox) pair(t *entity.Tell) *pairQueue {
 	if o.pairs == nil {
 		o.pairs, o.to, o.sent = map[pair]*pairQueue{}, map[entity.Ref]int{}, map[entity.Ref]int{}
-		o.long, o.floods, o.owed = map[entity.Ref]int{}, map[entity.Ref]*flood{}, map[entity.Ref]owing{}
+		o.spilled, o.callers, o.backlogs = map[entity.Ref]int{}, map[entity.Ref]*callerTells{}, map[entity.Ref]backlog{}
 	}
 	q := o.pairs[pairOf(t)]
 	if q == nil {
@@ -151,43 +151,43 @@ func (q *pairQueue) queue(t *entity.Tell) bool {
 func (o *outbox) deliver(t *entity.Tell) {
 	switch {
 	case t.Unknown:
-		o.wait(t)
+		o.holdUnknown(t)
 	case t.Call.Method == nil && !t.Call.To.IsExternal():
-		o.park(t, "this server cannot read the request")
+		o.deadLetter(t, "this server cannot read the request")
 	case o.core.policies[t.Call.To.Tenant] == nil:
-		o.park(t, "the tenant is not configured")
+		o.deadLetter(t, "the tenant is not configured")
 	case t.Call.To.IsExternal():
-		o.follow(t)
+		o.retryConsumer(t)
 	default:
 		o.run(t)
 	}
 }
 
-// wait leaves a tell with an unknown method in the outbox, and all that follow it. A server
+// holdUnknown leaves a tell with an unknown method in the outbox, and all that follow it. A server
 // that knows the method delivers them when it starts. Dropping it would break a promise
 // that another version of the server has made.
-func (o *outbox) wait(t *entity.Tell) {
+func (o *outbox) holdUnknown(t *entity.Tell) {
 	o.mu.Lock()
-	if o.deaf == nil {
-		o.deaf = map[entity.Ref]int{}
+	if o.blocked == nil {
+		o.blocked = map[entity.Ref]int{}
 	}
-	o.deaf[t.Call.To]++
+	o.blocked[t.Call.To]++
 	o.mu.Unlock()
-	o.core.strange(t.Method())
+	o.core.logUnknownMethod(t.Method())
 }
 
-// strange logs, once for each method, that a command with an unknown method is waiting.
-func (c *Core) strange(method string) {
+// logUnknownMethod logs, once for each method, that a command with an unknown method is waiting.
+func (c *Core) logUnknownMethod(method string) {
 	if _, logged := c.unknown.LoadOrStore(method, true); !logged {
 		c.Log.Warn("a command is waiting because this server does not know its method; start a version that does", "method", method)
 	}
 }
 
-// waiting counts the tells and timers with unknown methods, without the tells that wait
+// countUnknown counts the tells and timers with unknown methods, without the tells that wait
 // behind another one.
-func (c *Core) waiting() (n int) {
+func (c *Core) countUnknown() (n int) {
 	c.outbox.mu.Lock()
-	for _, tells := range c.outbox.deaf {
+	for _, tells := range c.outbox.blocked {
 		n += tells
 	}
 	c.outbox.mu.Unlock()
@@ -197,17 +197,17 @@ func (c *Core) waiting() (n int) {
 	return n
 }
 
-// follow lets a follower handle an event again.
-func (o *outbox) follow(t *entity.Tell) {
-	if f := o.core.followers.byName[t.Method()]; f != nil { // If not, it stays until a server starts that has the follower.
-		f.handle(entity.JournalEntry{Ref: t.From, Seq: t.Number}, func(err error, panicked bool) { o.followed(t, err, panicked) })
+// retryConsumer lets a follower handle an event again.
+func (o *outbox) retryConsumer(t *entity.Tell) {
+	if f := o.core.consumers.byName[t.Method()]; f != nil { // If not, it stays until a server starts that has the follower.
+		f.handle(entity.JournalEntry{Ref: t.From, Seq: t.Number}, func(err error, panicked bool) { o.consumerDone(t, err, panicked) })
 	}
 }
 
-// followed ends an attempt of a follower. If it has failed and the event has waited for too long,
+// consumerDone ends an attempt of a follower. If it has failed and the event has waited for too long,
 // the event becomes a dead letter with the last error. One that is old because the server was down,
 // or because it is replayed, still gets an attempt.
-func (o *outbox) followed(t *entity.Tell, err error, panicked bool) {
+func (o *outbox) consumerDone(t *entity.Tell, err error, panicked bool) {
 	c := o.core
 	giveUp := TaskGiveUp.Of(c.policies[t.From.Tenant])
 	if now := c.Now(); t.At.After(now) {
@@ -215,13 +215,13 @@ func (o *outbox) followed(t *entity.Tell, err error, panicked bool) {
 	}
 	switch {
 	case err == nil:
-		o.leave(t, t.Done())
+		o.remove(t, t.Done())
 	case panicked:
 		o.panicked(t, err.Error())
 	case c.Now().Sub(t.At) > giveUp:
-		o.park(t, "it has failed for "+giveUp.String()+": "+err.Error())
+		o.deadLetter(t, "it has failed for "+giveUp.String()+": "+err.Error())
 	default:
-		o.again(t)
+		o.scheduleRetry(t)
 	}
 }
 
@@ -244,11 +244,11 @@ func (o *outbox) newest(of pair) (number uint64, any bool) {
 	return q.last.Number, true
 }
 
-// awaits reports whether tells are on their way to an entity, and whether one of them waits for another version.
-func (o *outbox) awaits(to entity.Ref) (some, stuck bool) {
+// pendingFor reports whether tells are on their way to an entity, and whether one of them waits for another version.
+func (o *outbox) pendingFor(to entity.Ref) (some, stuck bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.to[to] > 0, o.deaf[to] > 0
+	return o.to[to] > 0, o.blocked[to] > 0
 }
 
 // holds reports whether a tell that was received may be delivered again. Such a tell is in memory, for it is the first of
@@ -261,25 +261,25 @@ func (o *outbox) holds(t *entity.Tell) bool {
 }
 
 // released handles the tells of an outcome that is now durable.
-func (o *outbox) released(it *item) {
+func (o *outbox) released(it *commitItem) {
 	for _, t := range it.out.Tells {
 		o.add(t)
 	}
 	if it.job != nil && it.job.IsTell() {
-		o.ran(it.job.tell)
+		o.finishTurn(it.job.tell)
 	}
 	switch {
-	case it.gone != nil:
-		o.next(it.gone)
+	case it.removedTell != nil:
+		o.next(it.removedTell)
 	case it.job == nil || !it.job.IsTell():
 	case it.out.Panic != "", it.out.Fault != nil:
 		o.panicked(it.job.tell, it.out.Err.Msg)
 	case it.out.ExceededLimit != "":
-		o.park(it.job.tell, "it exceeds the limits of one step: "+it.out.ExceededLimit) // The next attempt would, too.
+		o.deadLetter(it.job.tell, "it exceeds the limits of one step: "+it.out.ExceededLimit) // The next attempt would, too.
 	case it.out.Err != nil && it.out.Err.Code == entity.Overloaded:
-		o.again(it.job.tell)
+		o.scheduleRetry(it.job.tell)
 	default:
-		o.leave(it.job.tell, it.job.tell.Done())
+		o.remove(it.job.tell, it.job.tell.Done())
 	}
 }
 
@@ -296,15 +296,15 @@ func (o *outbox) panicked(t *entity.Tell, reason string) {
 	o.mu.Unlock()
 	switch {
 	case tries < maxTries:
-		o.again(t)
+		o.scheduleRetry(t)
 	case tries == maxTries: // If there are more, it is being parked already.
-		o.park(t, reason)
+		o.deadLetter(t, reason)
 	}
 }
 
-// again delivers a tell once more, after a delay. If several copies of it fail, it is
+// scheduleRetry delivers a tell once more, after a delay. If several copies of it fail, it is
 // retried once; if it has left the outbox meanwhile, not at all.
-func (o *outbox) again(t *entity.Tell) {
+func (o *outbox) scheduleRetry(t *entity.Tell) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	q := o.pairs[pairOf(t)]
@@ -314,7 +314,7 @@ func (o *outbox) again(t *entity.Tell) {
 	wait := min(retryAfter<<min(q.waits, 30), maxRetryAfter)
 	if t.Call.To.IsExternal() {
 		wait = min(retryAfter<<min(q.waits, 30), maxTaskRetryAfter)
-		wait += wait * time.Duration(t.From.ID%spread) / spread // So that not all are retried at the same time.
+		wait += wait * time.Duration(t.From.ID%jitterSteps) / jitterSteps // So that not all are retried at the same time.
 	}
 	q.waiting = true
 	q.waits++
@@ -335,15 +335,15 @@ func (o *outbox) retry(q *pairQueue, t *entity.Tell, waits int) {
 	}
 }
 
-func (o *outbox) park(t *entity.Tell, reason string) {
+func (o *outbox) deadLetter(t *entity.Tell, reason string) {
 	o.core.metrics.parked.Inc()
 	o.core.Log.Error("something could not be delivered, and is a dead letter now", "for", t.Method(), "reason", reason)
-	o.leave(t, t.DeadLetter(reason, o.core.Now()))
+	o.remove(t, t.DeadLetter(reason, o.core.Now()))
 }
 
-// leave removes a tell from the outbox. No Step reads its row, so the write needs no job of
+// remove removes a tell from the outbox. No Step reads its row, so the write needs no job of
 // the entity.
-func (o *outbox) leave(t *entity.Tell, writes []entity.Write) {
+func (o *outbox) remove(t *entity.Tell, writes []entity.Write) {
 	o.mu.Lock()
 	q := o.pairs[pairOf(t)]
 	current := q != nil && q.tells[0].Number == t.Number
@@ -351,18 +351,18 @@ func (o *outbox) leave(t *entity.Tell, writes []entity.Write) {
 	if !current {
 		return // A copy that came late: the tell has left already.
 	}
-	o.core.enqueueWrites(t.From.Shard(), item{gone: t, out: entity.Outcome{Writes: writes}})
+	o.core.enqueueWrites(t.From.Shard(), commitItem{removedTell: t, out: entity.Outcome{Writes: writes}})
 }
 
 // enqueueWrites queues writes that belong to no Step.
-func (c *Core) enqueueWrites(shardOf uint16, it item) {
+func (c *Core) enqueueWrites(shardOf uint16, it commitItem) {
 	if c.Observe != nil {
 		c.Observe(nil, nil, entity.Env{}, &it.out)
 	}
 	c.push(shardOf, it)
 }
 
-func (c *Core) push(shardOf uint16, it item) {
+func (c *Core) push(shardOf uint16, it commitItem) {
 	s := &c.shards[shardOf]
 	s.mu.Lock()
 	s.queue = append(s.queue, it)
@@ -373,7 +373,7 @@ func (c *Core) push(shardOf uint16, it item) {
 // next delivers the next tell of a pair after one has durably left the outbox. If there is
 // none, the receiver is told to forget the number of the last one.
 func (o *outbox) next(gone *entity.Tell) {
-	o.ran(gone) // A copy of it may have been running.
+	o.finishTurn(gone) // A copy of it may have been running.
 	o.mu.Lock()
 	q := o.pairs[pairOf(gone)]
 	if q == nil || q.tells[0].Number != gone.Number {
@@ -381,13 +381,13 @@ func (o *outbox) next(gone *entity.Tell) {
 		return
 	}
 	q.tells, q.panics, q.waits, q.waiting, q.held = q.tells[1:], 0, 0, false, false
-	o.owe(gone, -1)
+	o.countBacklog(gone, -1)
 	if !gone.Replayed {
 		q.fresh--
 	}
 	if q.more && q.fresh == 0 {
 		o.refill(q)
-		o.countLong(pairOf(gone), true, q.more)
+		o.countSpilled(pairOf(gone), true, q.more)
 	}
 	var following *entity.Tell
 	if len(q.tells) > 0 {
@@ -410,7 +410,7 @@ func (o *outbox) next(gone *entity.Tell) {
 		}
 	}
 	if o.core.policies[gone.Call.To.Tenant] != nil && !gone.Call.To.IsExternal() {
-		o.core.post(gone.Call.To, &Job{tell: gone, forget: true}, 0)
+		o.core.post(gone.Call.To, &Job{tell: gone, clearsInbox: true}, 0)
 	}
 }
 
@@ -418,7 +418,7 @@ func (o *outbox) next(gone *entity.Tell) {
 // Replayed dead letters are skipped: they are queued when they are released. o.mu is held.
 func (o *outbox) refill(q *pairQueue) {
 	view := o.core.Storage.Snapshot()
-	defer o.core.giveBack(view)
+	defer o.core.closeView(view)
 	q.more = false
 	err := o.core.Registry.OutboxAfter(view, q.last, func(t *entity.Tell) bool {
 		return t.Replayed || q.queue(t)
@@ -464,7 +464,7 @@ func (c *Core) ReplayDeadLetters() (int, error) {
 	}
 	defer c.outbox.replaying.Add(-1)
 	view := c.Storage.Snapshot()
-	defer c.giveBack(view)
+	defer c.closeView(view)
 	n := 0
 	for shard := range uint16(entity.Shards) {
 		err := c.Registry.DeadLetters(view, shard, func(t *entity.Tell) bool {
@@ -473,7 +473,7 @@ func (c *Core) ReplayDeadLetters() (int, error) {
 			}
 			n++
 			c.outbox.replaying.Add(1)
-			c.enqueueWrites(shard, item{out: entity.Outcome{Writes: t.Replay(), Tells: []*entity.Tell{t}}})
+			c.enqueueWrites(shard, commitItem{out: entity.Outcome{Writes: t.Replay(), Tells: []*entity.Tell{t}}})
 			return true
 		})
 		if err != nil {

@@ -146,11 +146,11 @@ func TestATellThatComesTwiceIsHeardOnce(t *testing.T) {
 			next := n.turns[0]
 			n.turns = n.turns[1:]
 			if next.job.IsTell() {
-				next.box.queued++
+				next.activation.queued++
 				n.unreleased.Add(1)
-				next.box.Run(next.job)
+				next.activation.Run(next.job)
 			}
-			next.box.Run(next.job)
+			next.activation.Run(next.job)
 		}
 		if more = n.commit() || len(n.turns) > 0; !more && len(n.timers) > 0 && n.elapsed < time.Hour {
 			n.pass(maxRetryAfter)
@@ -319,15 +319,15 @@ func (n *node) unknowing() (again func()) {
 // wantWaiting checks what an operator sees of what waits for another server.
 func (n *node) wantWaiting(methods ...string) {
 	n.t.Helper()
-	letters, all, err := n.DeadLetters(10)
+	deadLetters, all, err := n.DeadLetters(10)
 	got := []string{}
-	for _, l := range letters {
+	for _, l := range deadLetters {
 		if l.ParkedAt.IsZero() {
 			got = append(got, l.Method)
 		}
 	}
-	if err != nil || all != len(methods) || !slices.Equal(got, methods) || n.waiting() != len(methods) {
-		n.t.Errorf("%d wait, listed are %q of %d (%v), want %q", n.waiting(), got, all, err, methods)
+	if err != nil || all != len(methods) || !slices.Equal(got, methods) || n.countUnknown() != len(methods) {
+		n.t.Errorf("%d wait, listed are %q of %d (%v), want %q", n.countUnknown(), got, all, err, methods)
 	}
 }
 
@@ -398,14 +398,14 @@ func TestATellMayTell(t *testing.T) {
 	}
 }
 
-// An early one looks at what is still to be told when an event is published.
-type early struct {
+// An outboxProbe one looks at what is still to be told when an event is published.
+type outboxProbe struct {
 	Listener
 	pending func() int
 	saw     []int
 }
 
-func (e *early) Published(event *entity.Event) {
+func (e *outboxProbe) Published(event *entity.Event) {
 	e.saw = append(e.saw, e.pending())
 	e.Listener.Published(event)
 }
@@ -413,7 +413,7 @@ func (e *early) Published(event *entity.Event) {
 // Who connects when an event has just been published has missed it, and must wait for
 // what it tells them.
 func TestWhatAnEventTellsIsExpectedBeforeItIsPublished(t *testing.T) {
-	e := &early{}
+	e := &outboxProbe{}
 	n := newNode(t, func(c *Config) { e.Listener, c.Listener = c.Listener, e })
 	e.pending = func() int { return n.PendingTells() }
 	n.submit("teller", 1, Say("x"), To(2, Add("a")))
@@ -458,7 +458,7 @@ func TestNotesOfTellsAreSweptAFewAtATime(t *testing.T) {
 	n.start()
 	n.wantRows("after the crash", 0, 0, seeksPerTick)
 	ticks := 0
-	for ; !n.sweeps.notes.Done; ticks++ {
+	for ; !n.sweeper.inboxScan.Done; ticks++ {
 		n.Tick()
 		n.settle()
 	}

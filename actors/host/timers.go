@@ -12,9 +12,9 @@ import (
 	"kith/actors/mutant"
 )
 
-// timers runs the commands of timers when they are due. Timers stay in the store; in memory
+// timerRunner runs the commands of timers when they are due. Timers stay in the store; in memory
 // are only the time of the next one of each shard, and those that are running.
-type timers struct {
+type timerRunner struct {
 	core *Core
 	next [entity.Shards]atomic.Int64 // no timer of the shard is due before this time, in Unix milliseconds
 
@@ -24,9 +24,9 @@ type timers struct {
 	// The time of the oldest timer that was due when the shard was last read, in Unix milliseconds; 0: none was.
 	oldest [entity.Shards]atomic.Int64
 
-	waiting   atomic.Bool // for BeginTimers
-	recalling atomic.Bool // all timers are being run early; see recall
-	anew      atomic.Bool // recalling starts again from the first timer
+	paused        atomic.Bool // for BeginTimers
+	refiring      atomic.Bool // all timers are being run early; see recall
+	restartRefire atomic.Bool // recalling starts again from the first timer
 
 	ticking sync.Mutex       // held by tick; guards the fields up to mu
 	first   uint16           // the shard that tick reads first: one that had to wait last time
@@ -34,7 +34,7 @@ type timers struct {
 	last    *entity.DueTimer // the last recalled timer of that shard; nil: none yet
 
 	mu     sync.Mutex // guards what is below
-	firing map[timerKey]*firing
+	firing map[timerKey]*timerAttempt
 	waits  int  // how many of these wait for another attempt
 	behind bool // more timers are due than may run at once
 }
@@ -45,8 +45,8 @@ type timerKey struct {
 	name string
 }
 
-// A firing is a timer that is running, or waits for another attempt.
-type firing struct {
+// A timerAttempt is a timer that is running, or waits for another attempt.
+type timerAttempt struct {
 	panics  int
 	tries   int
 	waiting bool
@@ -68,14 +68,14 @@ const (
 const noTimer = math.MaxInt64
 
 // BeginTimers ends what Config.TimersWait has asked for.
-func (c *Core) BeginTimers() { c.timers.waiting.Store(false) }
+func (c *Core) BeginTimers() { c.timers.paused.Store(false) }
 
 // FireOverdue runs the timers that are due, without waiting for the next Tick, and reports whether
 // any that was due at a time has yet to take effect. Timers that have failed or cannot be read do not
 // count: waiting would not help.
 func (c *Core) FireOverdue(at time.Time) (left bool) {
 	view := c.Storage.Snapshot()
-	defer c.giveBack(view)
+	defer c.closeView(view)
 	for shard := uint16(0); shard < entity.Shards && !left; shard++ {
 		_, _ = entity.DueTimers(view, shard, at, func(d entity.DueTimer) bool { // tick reports errors.
 			left = c.policies[d.Ref.Tenant] != nil && c.Registry.HasTimerMethod(&d) && !c.timers.failed(&d)
@@ -89,7 +89,7 @@ func (c *Core) FireOverdue(at time.Time) (left bool) {
 }
 
 // failed reports whether a timer needs more than one attempt.
-func (t *timers) failed(d *entity.DueTimer) bool {
+func (t *timerRunner) failed(d *entity.DueTimer) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	f := t.firing[keyOf(d)]
@@ -97,8 +97,8 @@ func (t *timers) failed(d *entity.DueTimer) bool {
 }
 
 // tick runs the timers that are due.
-func (t *timers) tick() {
-	if t.waiting.Load() {
+func (t *timerRunner) tick() {
+	if t.paused.Load() {
 		return
 	}
 	t.ticking.Lock()
@@ -111,7 +111,7 @@ func (t *timers) tick() {
 		if t.next[shard].Load() > now.UnixMilli() {
 			continue
 		}
-		room := t.room()
+		room := t.capacity()
 		if room == 0 {
 			t.first = shard
 			t.oldest[shard].CompareAndSwap(0, now.UnixMilli())
@@ -121,34 +121,34 @@ func (t *timers) tick() {
 			c.metrics.unreadable.Inc()
 			c.Log.Error("the timers of a shard cannot be read; they are tried again", "shard", shard, "error", err)
 			t.oldest[shard].CompareAndSwap(0, now.UnixMilli())
-			t.lower(shard, now.Add(unreadableWait).UnixMilli())
+			t.noteDue(shard, now.Add(unreadableWait).UnixMilli())
 		}
 	}
-	if t.anew.Swap(false) {
+	if t.restartRefire.Swap(false) {
 		t.shard, t.last = 0, nil
-		t.recalling.Store(true)
+		t.refiring.Store(true)
 	}
-	if t.recalling.Load() {
-		t.recallSome()
+	if t.refiring.Load() {
+		t.refireSome()
 	}
 }
 
-// recall runs every timer once, whenever it is due. It is called when the time was set
+// refireAll runs every timer once, whenever it is due. It is called when the time was set
 // back: timers that were set while the clock was ahead would be late. A command that comes
 // too early sets its timer again. If the node stops before all have run, it starts again
 // from the first one.
-func (t *timers) recall() {
-	t.recalling.Store(true) // The next commit stores it.
-	t.anew.Store(true)
+func (t *timerRunner) refireAll() {
+	t.refiring.Store(true) // The next commit stores it.
+	t.restartRefire.Store(true)
 }
 
-// recallSome recalls as many timers as may run now. If the timers of a shard cannot be
+// refireSome recalls as many timers as may run now. If the timers of a shard cannot be
 // read, they run when they are due.
-func (t *timers) recallSome() {
+func (t *timerRunner) refireSome() {
 	c := t.core
 	view := c.Storage.Snapshot()
-	defer c.giveBack(view)
-	room := t.room()
+	defer c.closeView(view)
+	room := t.capacity()
 	for ; t.shard < entity.Shards && room > 0; t.shard++ {
 		err := entity.TimersAfter(view, t.shard, t.last, func(d entity.DueTimer) bool {
 			t.last = &d
@@ -163,7 +163,7 @@ func (t *timers) recallSome() {
 			c.Log.Error("the timers of a shard cannot be read; some may come late", "shard", t.shard, "error", err)
 		}
 		if room == 0 {
-			t.late()
+			t.markBehind()
 			return
 		}
 		t.last = nil
@@ -171,13 +171,13 @@ func (t *timers) recallSome() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.shard == entity.Shards && len(t.firing) == 0 {
-		t.recalling.Store(false)
+		t.refiring.Store(false)
 	}
 }
 
-// room returns how many more timers may run now. If it is 0, tick is called again when the
+// capacity returns how many more timers may run now. If it is 0, tick is called again when the
 // running ones are done.
-func (t *timers) room() int {
+func (t *timerRunner) capacity() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	room := max(0, maxFiring-len(t.firing))
@@ -187,11 +187,11 @@ func (t *timers) room() int {
 
 // fire runs at most the given number of timers of a shard that are due. It skips timers of
 // tenants that are not configured, and those with unknown methods.
-func (t *timers) fire(shard uint16, now time.Time, most int) error {
+func (t *timerRunner) fire(shard uint16, now time.Time, most int) error {
 	c := t.core
 	t.next[shard].Store(noTimer) // Timers that are set from now on lower it again.
 	view := c.Storage.Snapshot()
-	defer c.giveBack(view)
+	defer c.closeView(view)
 	posted, oldest, unknown, yielding := 0, int64(0), int64(0), map[entity.Ref]int{}
 	next, err := entity.DueTimers(view, shard, now, func(d entity.DueTimer) bool {
 		if c.policies[d.Ref.Tenant] == nil {
@@ -199,15 +199,15 @@ func (t *timers) fire(shard uint16, now time.Time, most int) error {
 		}
 		if !c.Registry.HasTimerMethod(&d) {
 			unknown++
-			c.strange(d.Method())
+			c.logUnknownMethod(d.Method())
 			return true
 		}
 		oldest = cmp.Or(oldest, d.At) // Its row stays until it is done.
 		if posted == most {
-			t.late()
+			t.markBehind()
 			return false
 		}
-		if !c.outbox.putsOff(&d, yielding) && t.begin(&d) {
+		if !c.outbox.defersTimer(&d, yielding) && t.begin(&d) {
 			posted++
 			c.post(d.Ref, &Job{due: &d}, 0)
 		}
@@ -221,20 +221,20 @@ func (t *timers) fire(shard uint16, now time.Time, most int) error {
 		next = now.UnixMilli()
 	}
 	if next != 0 {
-		t.lower(shard, next)
+		t.noteDue(shard, next)
 	}
 	return nil
 }
 
-// late notes that more timers are due than may run at once.
-func (t *timers) late() {
+// markBehind notes that more timers are due than may run at once.
+func (t *timerRunner) markBehind() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.behind = true
 }
 
-// lower notes that a timer of a shard is due at a time.
-func (t *timers) lower(shard uint16, at int64) {
+// noteDue notes that a timer of a shard is due at a time.
+func (t *timerRunner) noteDue(shard uint16, at int64) {
 	for {
 		old := t.next[shard].Load()
 		if old <= at || t.next[shard].CompareAndSwap(old, at) {
@@ -244,29 +244,29 @@ func (t *timers) lower(shard uint16, at int64) {
 }
 
 // begin reports whether a timer is to be run now. It returns false if it is running.
-func (t *timers) begin(d *entity.DueTimer) bool {
+func (t *timerRunner) begin(d *entity.DueTimer) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.firing == nil {
-		t.firing = map[timerKey]*firing{}
+		t.firing = map[timerKey]*timerAttempt{}
 	}
 	k := keyOf(d)
 	if t.firing[k] != nil {
 		return false
 	}
-	t.firing[k] = &firing{}
+	t.firing[k] = &timerAttempt{}
 	return true
 }
 
 func keyOf(d *entity.DueTimer) timerKey { return timerKey{d.Ref, d.Name()} }
 
 // released handles what a durable outcome says about timers.
-func (t *timers) released(it *item) {
+func (t *timerRunner) released(it *commitItem) {
 	if it.out.NextTimer != 0 && !t.core.Mutant.Is(mutant.TimerDropped) {
-		t.lower(it.box.Ref().Shard(), it.out.NextTimer)
+		t.noteDue(it.activation.Ref().Shard(), it.out.NextTimer)
 	}
 	if it.out.NextTimer != 0 && time.UnixMilli(it.at).Sub(t.core.Now()) > maxLate {
-		t.anew.Store(true) // The timer was not in the store yet when the time was set back.
+		t.restartRefire.Store(true) // The timer was not in the store yet when the time was set back.
 	}
 	if it.job == nil || it.job.due == nil {
 		return
@@ -274,13 +274,13 @@ func (t *timers) released(it *item) {
 	d := it.job.due
 	switch {
 	case it.out.Panic != "", it.out.Fault != nil:
-		t.again(d, it.out.Err.Msg, true)
+		t.scheduleRetry(d, it.out.Err.Msg, true)
 	case it.out.ExceededLimit != "":
-		t.park(d, "it exceeds the limits of one step: "+it.out.ExceededLimit)
+		t.deadLetter(d, "it exceeds the limits of one step: "+it.out.ExceededLimit)
 	case it.out.Err != nil && it.out.Err.Code == entity.Unsupported && len(it.out.Writes) == 0:
-		t.park(d, it.out.Err.Msg)
+		t.deadLetter(d, it.out.Err.Msg)
 	case it.out.Err != nil && it.out.Err.Code == entity.Overloaded:
-		t.again(d, it.out.Err.Msg, false)
+		t.scheduleRetry(d, it.out.Err.Msg, false)
 	default:
 		t.done(d)
 	}
@@ -288,7 +288,7 @@ func (t *timers) released(it *item) {
 
 // done removes a timer that has run. After the last one it reads the next ones at once, if
 // there are more.
-func (t *timers) done(d *entity.DueTimer) {
+func (t *timerRunner) done(d *entity.DueTimer) {
 	t.mu.Lock()
 	k := keyOf(d)
 	if f := t.firing[k]; f != nil && f.waiting {
@@ -305,9 +305,9 @@ func (t *timers) done(d *entity.DueTimer) {
 	}
 }
 
-// again runs a timer once more, after a delay. One that panics too often becomes a dead
+// scheduleRetry runs a timer once more, after a delay. One that panics too often becomes a dead
 // letter. If several copies of it fail, it is retried once.
-func (t *timers) again(d *entity.DueTimer, reason string, panicked bool) {
+func (t *timerRunner) scheduleRetry(d *entity.DueTimer, reason string, panicked bool) {
 	t.mu.Lock()
 	f := t.firing[keyOf(d)]
 	if f == nil || f.waiting {
@@ -321,7 +321,7 @@ func (t *timers) again(d *entity.DueTimer, reason string, panicked bool) {
 		first := f.panics == maxTries && panicked
 		t.mu.Unlock()
 		if first { // If there are more, it is being parked already.
-			t.park(d, reason)
+			t.deadLetter(d, reason)
 		}
 		return
 	}
@@ -344,10 +344,10 @@ func (t *timers) again(d *entity.DueTimer, reason string, panicked bool) {
 	})
 }
 
-// park moves a timer that cannot be run to the dead letters. Its row belongs to the entity,
+// deadLetter moves a timer that cannot be run to the dead letters. Its row belongs to the entity,
 // so this is a job of the entity.
-func (t *timers) park(d *entity.DueTimer, reason string) {
+func (t *timerRunner) deadLetter(d *entity.DueTimer, reason string) {
 	t.core.metrics.parked.Inc()
 	t.core.Log.Error("a timer became a dead letter", "method", d.Method(), "reason", reason)
-	t.core.post(d.Ref, &Job{due: d, park: reason}, 0)
+	t.core.post(d.Ref, &Job{due: d, deadLetterReason: reason}, 0)
 }

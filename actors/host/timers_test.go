@@ -110,7 +110,7 @@ func TestANodeDoesNotLookAtTheStoreWhileNoTimerIsDue(t *testing.T) {
 	n.tick()
 	looked := 0
 	storage := n.Storage
-	n.Storage = counted{storage, &looked}
+	n.Storage = snapshotCounter{storage, &looked}
 	for range 60 {
 		n.tick()
 	}
@@ -119,13 +119,13 @@ func TestANodeDoesNotLookAtTheStoreWhileNoTimerIsDue(t *testing.T) {
 	}
 }
 
-// counted counts how often its store is looked at.
-type counted struct {
+// snapshotCounter counts how often its store is looked at.
+type snapshotCounter struct {
 	Storage
 	snapshots *int
 }
 
-func (c counted) Snapshot() entity.Snapshot {
+func (c snapshotCounter) Snapshot() entity.Snapshot {
 	*c.snapshots++
 	return c.Storage.Snapshot()
 }
@@ -158,7 +158,7 @@ func TestTimersFireAfterARestartOnce(t *testing.T) {
 
 func TestATimerThatCameDueWhileTheNodeWasDownFires(t *testing.T) {
 	n := newNode(t)
-	n.witness.Boot = 1
+	n.clockStatus.Boot = 1
 	n.start()
 	n.timed(1, Later("a", n.in(time.Minute), Say("x")))
 	n.pass(48 * time.Hour)
@@ -221,7 +221,7 @@ func TestTimersAreGivenOnceMoreWhenTheTimeIsSetBack(t *testing.T) {
 	if got := len(n.said()); got != 3*maxFiring/2 {
 		t.Errorf("%d timers were given, want %d", got, 3*maxFiring/2)
 	}
-	if n.Core.timers.recalling.Load() {
+	if n.Core.timers.refiring.Load() {
 		t.Error("it never ends")
 	}
 }
@@ -335,7 +335,7 @@ func TestATimerThatPanicsIsParkedAfterFiveTriesAndCanBeReplayed(t *testing.T) {
 	n := newNode(t)
 	tries := 0
 	n.config.Observe = func(_ *Activation, j *Job, _ entity.Env, out *entity.Outcome) {
-		if j != nil && j.due != nil && j.park == "" && out.Panic != "" {
+		if j != nil && j.due != nil && j.deadLetterReason == "" && out.Panic != "" {
 			tries++
 		}
 	}

@@ -6,15 +6,15 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// newCourier is a node with a follower that begins with the first note, and has its events together.
-func newCourier(t *testing.T) (*node, *office) {
+// newConcurrentConsumer is a node with a follower that begins with the first note, and has its events together.
+func newConcurrentConsumer(t *testing.T) (*node, *fakeConsumer) {
 	t.Helper()
-	o := &office{}
+	o := &fakeConsumer{}
 	return newNode(t, func(c *Config) { c.Consumers = map[string]Consumer{"courier": o} }), o
 }
 
 func TestAFollowerCostsNothingBeforeItsFirstEventAndKnowsItAfterARestart(t *testing.T) {
-	n, o := newCourier(t)
+	n, o := newConcurrentConsumer(t)
 	n.submit("a", 1, Say("early"))
 	n.settle()
 	n.wantJournal("before the note", 0)
@@ -27,14 +27,14 @@ func TestAFollowerCostsNothingBeforeItsFirstEventAndKnowsItAfterARestart(t *test
 }
 
 func TestEventsThatComeTogetherWaitInTheJournal(t *testing.T) {
-	n, o := newCourier(t)
+	n, o := newConcurrentConsumer(t)
 	n.submit("a", 1, Say("early"), Note(1), Say("milk"), Say("bread"), Say("salt"))
 	n.settle()
 	o.want(t, "without waiting for each other", "1/3", "1/4", "1/5")
 	o.finish(nil)
 	o.finish(errBusy)
 	o.finish(nil)
-	n.pass(2 * maxHandling)
+	n.pass(2 * handleTimeout)
 	n.Tick()
 	n.settle()
 	o.want(t, "the one that has failed", "1/4")

@@ -15,37 +15,37 @@ const (
 
 var errTooSlow = entity.Errorf(entity.Overloaded, "too many queries wait; try again")
 
-// A warden watches the time of one query, because features bound their work in rows, and may be wrong about what a row costs.
+// A watchdog watches the time of one query, because features bound their work in rows, and may be wrong about what a row costs.
 // All slow queries together get only the part of the pool that one user may have.
-type warden struct {
-	of    *Replica
-	began time.Duration
-	gone  func() bool // may be nil
-	slow  bool        // it counts in of.slow
+type watchdog struct {
+	replica  *Replica
+	began    time.Duration
+	canceled func() bool // may be nil
+	slow     bool        // it counts in of.slow
 }
 
 // Check returns why the query must end, or nil.
-func (w *warden) Check() *entity.Error {
-	took := w.of.Clock.Elapsed() - w.began
+func (w *watchdog) Check() *entity.Error {
+	took := w.replica.Clock.Elapsed() - w.began
 	switch {
 	case took < slowAfter:
 		return nil
-	case w.gone != nil && w.gone():
-		return errGone
-	case took < maxQueryTime && (w.slow || w.findsPlace()):
+	case w.canceled != nil && w.canceled():
+		return errDisconnected
+	case took < maxQueryTime && (w.slow || w.acquireSlowSlot()):
 		return nil
 	}
-	w.of.metrics.overloaded.Inc()
+	w.replica.metrics.overloaded.Inc()
 	return errTooSlow
 }
 
-func (w *warden) findsPlace() bool {
+func (w *watchdog) acquireSlowSlot() bool {
 	w.slow = true
-	return int(w.of.slow.Add(1)) <= w.of.lines.atOnce || w.of.lines.atOnce == 0
+	return int(w.replica.slow.Add(1)) <= w.replica.queue.maxRunning || w.replica.queue.maxRunning == 0
 }
 
-func (w *warden) end() {
+func (w *watchdog) end() {
 	if w.slow {
-		w.of.slow.Add(-1)
+		w.replica.slow.Add(-1)
 	}
 }

@@ -7,15 +7,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// A stillClock is always at its start.
-type stillClock struct{ Clock }
+// A frozenClock is always at its start.
+type frozenClock struct{ Clock }
 
-func (stillClock) Elapsed() time.Duration { return 0 }
+func (frozenClock) Elapsed() time.Duration { return 0 }
 
 func TestSlowQueriesShareAPartOfThePool(t *testing.T) {
-	r := &Replica{Config: Config{Clock: stillClock{}}, lines: lines{atOnce: 2}, metrics: &metrics{overloaded: prometheus.NewCounter(prometheus.CounterOpts{Name: "overloaded"})}}
-	after := func(took time.Duration) *warden { return &warden{of: r, began: -took} }
-	want := func(what string, w *warden, goesOn bool) {
+	r := &Replica{Config: Config{Clock: frozenClock{}}, queue: fairQueue{maxRunning: 2}, metrics: &metrics{overloaded: prometheus.NewCounter(prometheus.CounterOpts{Name: "overloaded"})}}
+	after := func(took time.Duration) *watchdog { return &watchdog{replica: r, began: -took} }
+	want := func(what string, w *watchdog, goesOn bool) {
 		t.Helper()
 		if why := w.Check(); (why == nil) != goesOn {
 			t.Errorf("%s gets %v", what, why)
@@ -29,7 +29,7 @@ func TestSlowQueriesShareAPartOfThePool(t *testing.T) {
 	want("the third", after(slowAfter), false)
 	want("a quick one", after(slowAfter-1), true)
 	want("the first again", first, true)
-	first.gone = func() bool { return true }
+	first.canceled = func() bool { return true }
 	want("the first without its caller", first, false)
 	want("one in its place", after(slowAfter), true)
 }

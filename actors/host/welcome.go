@@ -35,12 +35,12 @@ func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard
 		return
 	}
 	r.afterTells(viewer.Ref(), maxTellWaits, func(all bool) {
-		r.ask(viewer, forLogs, gone, func(refusal *entity.Error) {
+		r.enqueueRead(viewer, forLogs, gone, func(refusal *entity.Error) {
 			if refusal != nil {
 				fail(refusal)
 				return
 			}
-			done(r.welcome(viewer, heard, pol, all))
+			done(r.initialPositions(viewer, heard, pol, all))
 		})
 	})
 }
@@ -48,12 +48,12 @@ func (r *Replica) InitialPositions(viewer entity.Caller, gone func() bool, heard
 // afterTells calls then when all tells for an entity have been delivered. If that takes
 // too long, or one has an unknown method, it calls then with false.
 func (r *Replica) afterTells(ref entity.Ref, waits int, then func(all bool)) {
-	leading, awaited := r.core.Load(), r.awaited.has(ref)
+	leading, awaited := r.core.Load(), r.recipients.has(ref)
 	if leading == nil || awaited {
 		then(!awaited)
 		return
 	}
-	expected, never := leading.outbox.awaits(ref)
+	expected, never := leading.outbox.pendingFor(ref)
 	if !expected || never || waits == 0 {
 		then(!expected)
 		return
@@ -61,14 +61,14 @@ func (r *Replica) afterTells(ref entity.Ref, waits int, then func(all bool)) {
 	r.Scheduler.After(waitForTells, func() { r.afterTells(ref, waits-1, then) })
 }
 
-// welcome uses the list in the user's rows if sure, which means that it is up to date. If
+// initialPositions uses the list in the user's rows if sure, which means that it is up to date. If
 // not, it asks each conversation whether the user is a member.
-func (r *Replica) welcome(viewer entity.Caller, heard map[entity.Ref]uint64, pol *policy.Policy, sure bool) (w entity.InitialPositions) {
+func (r *Replica) initialPositions(viewer entity.Caller, heard map[entity.Ref]uint64, pol *policy.Policy, sure bool) (w entity.InitialPositions) {
 	view := r.positionReader(viewer.Ref())
-	defer r.giveBack(view)
+	defer r.closeView(view)
 	position := func(f entity.Subscription) entity.Position {
 		p := r.Registry.Position(view, f.Ref, viewer, pol, r.Storage.Incarnation())
-		r.noteRead(f.Ref, p.Fault)
+		r.recordReadFault(f.Ref, p.Fault)
 		p.JoinSeq = f.JoinSeq
 		return p
 	}
@@ -77,8 +77,8 @@ func (r *Replica) welcome(viewer entity.Caller, heard map[entity.Ref]uint64, pol
 		return w
 	}
 	all, more, fault := r.Registry.Subscriptions(view, viewer, pol)
-	r.noteRead(viewer.Ref(), fault)
-	latest := r.latest(all, heard, pol)
+	r.recordReadFault(viewer.Ref(), fault)
+	latest := r.latestLogs(all, heard, pol)
 	w.More = more || !sure || len(latest) > entity.MaxChannels.Of(pol)
 	w.Positions = slices.Grow(w.Positions, min(len(latest), entity.MaxChannels.Of(pol)))
 	own, returns := heard[viewer.Ref()]
@@ -101,40 +101,40 @@ func (r *Replica) welcome(viewer entity.Caller, heard map[entity.Ref]uint64, pol
 	return w
 }
 
-// A standing is the log of one of the user's conversations, and its head.
-type standing struct {
+// A subscribedLog is the log of one of the user's conversations, and its head.
+type subscribedLog struct {
 	entity.Subscription
 	entity.LogState
 }
 
-// latest returns the logs whose events are sent to all members, and those in heard. The
+// latestLogs returns the logs whose events are sent to all members, and those in heard. The
 // log with the latest event comes first.
-func (r *Replica) latest(all []entity.Subscription, heard map[entity.Ref]uint64, pol *policy.Policy) []standing {
-	found := make([]standing, 0, len(all))
-	var unknown []int // in found
-	var rooms []*head // for each of these
+func (r *Replica) latestLogs(all []entity.Subscription, heard map[entity.Ref]uint64, pol *policy.Policy) []subscribedLog {
+	found := make([]subscribedLog, 0, len(all))
+	var unknown []int       // in found
+	var rooms []*cachedHead // for each of these
 	for _, f := range all {
 		at, room := r.heads.get(f.Ref)
 		if room != nil {
 			unknown, rooms = append(unknown, len(found)), append(rooms, room)
 		}
-		found = append(found, standing{f, at})
+		found = append(found, subscribedLog{f, at})
 	}
 	if len(unknown) > 0 {
 		view := r.Storage.Snapshot() // Opened after get: heads.put adds what is published since then.
 		for n, i := range unknown {
 			read, fault := r.Registry.LogState(view, found[i].Ref, pol, r.Storage.Incarnation())
-			r.noteRead(found[i].Ref, fault)
+			r.recordReadFault(found[i].Ref, fault)
 			if fault == nil {
 				found[i].LogState = r.heads.put(found[i].Ref, rooms[n], read)
 			}
 		}
-		r.giveBack(view)
+		r.closeView(view)
 	}
-	found = slices.DeleteFunc(found, func(s standing) bool {
+	found = slices.DeleteFunc(found, func(s subscribedLog) bool {
 		_, asked := heard[s.Ref]
 		return !s.PushToMembers && !asked
 	})
-	slices.SortFunc(found, func(a, b standing) int { return cmp.Compare(b.Revision, a.Revision) })
+	slices.SortFunc(found, func(a, b subscribedLog) int { return cmp.Compare(b.Revision, a.Revision) })
 	return found
 }

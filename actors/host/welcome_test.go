@@ -24,7 +24,7 @@ func TestWhoHasNotBeenToldAllMayHaveMissedSomething(t *testing.T) {
 	for _, c := range []struct{ expected, deaf, waits int }{{0, 0, 0}, {1, 0, maxTellWaits}, {1, 1, 0}} {
 		expected := c.expected
 		n.outbox.to = map[entity.Ref]int{ann.Ref(): expected}
-		n.outbox.deaf = map[entity.Ref]int{ann.Ref(): c.deaf} // What waits for another server is not waited for.
+		n.outbox.blocked = map[entity.Ref]int{ann.Ref(): c.deaf} // What waits for another server is not waited for.
 		var got []entity.InitialPositions
 		n.InitialPositions(ann, nil, nil, func(w entity.InitialPositions) { got = append(got, w) })
 		for range c.waits {

@@ -8,25 +8,25 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// An ever is an actor whose mailbox is never empty until it is told to stop.
-type ever struct{ stop <-chan struct{} }
+// An busyActor is an actor whose mailbox is never empty until it is told to stop.
+type busyActor struct{ stop <-chan struct{} }
 
-type more struct{}
+type keepBusy struct{}
 
-func (e ever) run(ctx actor.Context, w *workers, ran int) {
+func (e busyActor) run(ctx actor.Context, w *dispatcher, ran int) {
 	select {
 	case <-e.stop:
 	default:
-		ctx.Send(ctx.Self(), more{})
+		ctx.Send(ctx.Self(), keepBusy{})
 	}
 	if ran%turnsPerWorker == 0 {
-		w.relieve()
+		w.addWorker()
 	}
 }
 
 func TestEntitiesThatAreNeverIdleDoNotKeepOthersWaiting(t *testing.T) {
 	var running sync.WaitGroup
-	w := newWorkers(&running)
+	w := newDispatcher(&running)
 	w.start()
 	system := actor.NewActorSystem()
 	spawn := func(f actor.ReceiveFunc) *actor.PID {
@@ -36,19 +36,19 @@ func TestEntitiesThatAreNeverIdleDoNotKeepOthersWaiting(t *testing.T) {
 	for range 2 * runtime.GOMAXPROCS(0) {
 		n := 0
 		busy := spawn(func(ctx actor.Context) {
-			if _, ok := ctx.Message().(more); ok {
+			if _, ok := ctx.Message().(keepBusy); ok {
 				n++
-				ever{stop}.run(ctx, w, n)
+				busyActor{stop}.run(ctx, w, n)
 			}
 		})
-		system.Root.Send(busy, more{})
+		system.Root.Send(busy, keepBusy{})
 	}
 	quiet := spawn(func(ctx actor.Context) {
-		if _, ok := ctx.Message().(more); ok {
+		if _, ok := ctx.Message().(keepBusy); ok {
 			close(ran)
 		}
 	})
-	system.Root.Send(quiet, more{})
+	system.Root.Send(quiet, keepBusy{})
 	<-ran // Without relief it never runs.
 	close(stop)
 	w.stop()

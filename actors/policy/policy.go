@@ -119,16 +119,18 @@ type Setting[T int | time.Duration | bool] struct {
 }
 
 // NewInt declares a number. It must be a package variable, like a table.
-func NewInt(name string, usual int, s Setting[int]) Int { return Int(declare(name, usual, s)) }
+func NewInt(name string, defaultValue int, s Setting[int]) Int {
+	return Int(declare(name, defaultValue, s))
+}
 
 // NewDuration declares a duration.
-func NewDuration(name string, usual time.Duration, s Setting[time.Duration]) Duration {
-	return Duration(declare(name, usual, s))
+func NewDuration(name string, defaultValue time.Duration, s Setting[time.Duration]) Duration {
+	return Duration(declare(name, defaultValue, s))
 }
 
 // NewBool declares a boolean.
-func NewBool(name string, usual bool, s Setting[bool]) Bool {
-	return Bool(declare(name, usual, s))
+func NewBool(name string, defaultValue bool, s Setting[bool]) Bool {
+	return Bool(declare(name, defaultValue, s))
 }
 
 // A Key is a declared key, for code that handles keys by name: the configuration and
@@ -140,12 +142,12 @@ type Key struct {
 	Owner     string // the package that declares it, as "actors/feature/pins"
 	ServerSet bool   // the server sets it, and not the configuration
 
-	number             uint8
-	kind               any // the zero value of its type
-	least, most, usual int64
-	in                 map[string]int64    // by profile
-	promised           map[string][2]int64 // by profile
-	check              func(p *Policy, value int64) error
+	number                           uint8
+	kind                             any // the zero value of its type
+	minValue, maxValue, defaultValue int64
+	profiles                         map[string]int64    // by profile
+	promised                         map[string][2]int64 // by profile
+	check                            func(p *Policy, value int64) error
 }
 
 // Value returns the key's value: an int, a time.Duration or a bool.
@@ -158,13 +160,13 @@ func (k *Key) Set(p *Policy, value any) { p.values[k.number] = toNumber(value) }
 func (k *Key) In(profile string) any { return k.typed(k.value(profile)) }
 
 // Bounds returns the smallest and the largest value.
-func (k *Key) Bounds() (least, most any) { return k.typed(k.least), k.typed(k.most) }
+func (k *Key) Bounds() (minValue, maxValue any) { return k.typed(k.minValue), k.typed(k.maxValue) }
 
 func (k *Key) value(profile string) int64 {
-	if n, ok := k.in[profile]; ok {
+	if n, ok := k.profiles[profile]; ok {
 		return n
 	}
-	return k.usual
+	return k.defaultValue
 }
 
 func (k *Key) typed(n int64) any {
@@ -198,11 +200,11 @@ func toNumber(value any) int64 {
 func (k *Key) validate(p *Policy) error {
 	n := p.values[k.number]
 	unlimited := k.unlimited() && n == int64(Unlimited)
-	if _, isSwitch := k.kind.(bool); !isSwitch && !unlimited && (n < k.least || n > k.most && !k.unlimited()) {
-		return fmt.Errorf("%s is %s; it must be from %s to %s", k.Name, k.spell(n), k.spell(k.least), k.spell(k.most))
+	if _, isSwitch := k.kind.(bool); !isSwitch && !unlimited && (n < k.minValue || n > k.maxValue && !k.unlimited()) {
+		return fmt.Errorf("%s is %s; it must be from %s to %s", k.Name, k.format(n), k.format(k.minValue), k.format(k.maxValue))
 	}
-	if r, ok := k.promised[p.Name]; ok && (k.beyond(n, r[1]) || k.beyond(r[0], n)) {
-		return fmt.Errorf("%s is %s; the profile %s promises its users from %s to %s", k.Name, k.spell(n), p.Name, k.spell(r[0]), k.spell(r[1]))
+	if r, ok := k.promised[p.Name]; ok && (k.exceeds(n, r[1]) || k.exceeds(r[0], n)) {
+		return fmt.Errorf("%s is %s; the profile %s promises its users from %s to %s", k.Name, k.format(n), p.Name, k.format(r[0]), k.format(r[1]))
 	}
 	if k.check != nil {
 		return k.check(p, n)
@@ -210,17 +212,17 @@ func (k *Key) validate(p *Policy) error {
 	return nil
 }
 
-// beyond reports whether a value is larger than another one.
-func (k *Key) beyond(n, most int64) bool {
-	if !k.IsDuration() || n >= 0 && most >= 0 {
-		return n > most
+// exceeds reports whether a value is larger than another one.
+func (k *Key) exceeds(n, maxValue int64) bool {
+	if !k.IsDuration() || n >= 0 && maxValue >= 0 {
+		return n > maxValue
 	}
-	return n == int64(Unlimited) && most != int64(Unlimited)
+	return n == int64(Unlimited) && maxValue != int64(Unlimited)
 }
 
 // unlimited reports whether the value may be Unlimited.
 func (k *Key) unlimited() bool {
-	return k.IsDuration() && k.most == int64(Unlimited)
+	return k.IsDuration() && k.maxValue == int64(Unlimited)
 }
 
 // IsDuration reports whether the key's value is a time.Duration.
@@ -229,7 +231,7 @@ func (k *Key) IsDuration() bool {
 	return ok
 }
 
-func (k *Key) spell(n int64) string {
+func (k *Key) format(n int64) string {
 	if _, isCount := k.kind.(int); isCount {
 		return strconv.FormatInt(n, 10)
 	}
@@ -246,8 +248,8 @@ type policyKeys []*Key
 // initialization.
 var allKeys policyKeys
 
-func declare[T int | time.Duration | bool](name string, usual T, s Setting[T]) uint8 {
-	return declareIn(&allKeys, owner(), name, usual, s)
+func declare[T int | time.Duration | bool](name string, defaultValue T, s Setting[T]) uint8 {
+	return declareIn(&allKeys, owner(), name, defaultValue, s)
 }
 
 // owner returns the package whose variable is being initialized.
@@ -261,17 +263,17 @@ func owner() string {
 	return strings.TrimPrefix(name, module)
 }
 
-func declareIn[T int | time.Duration | bool](keys *policyKeys, owner, name string, usual T, s Setting[T]) uint8 {
+func declareIn[T int | time.Duration | bool](keys *policyKeys, owner, name string, defaultValue T, s Setting[T]) uint8 {
 	k := &Key{
 		Name: name, Unit: s.Unit, About: s.About, Owner: owner, ServerSet: s.ServerSet,
-		number: uint8(len(*keys)), kind: *new(T), least: toNumber(s.Min), most: toNumber(s.Max), usual: toNumber(usual),
-		in: map[string]int64{}, promised: map[string][2]int64{},
+		number: uint8(len(*keys)), kind: *new(T), minValue: toNumber(s.Min), maxValue: toNumber(s.Max), defaultValue: toNumber(defaultValue),
+		profiles: map[string]int64{}, promised: map[string][2]int64{},
 	}
 	for profile, r := range s.Promised {
 		k.promised[profile] = [2]int64{toNumber(r[0]), toNumber(r[1])}
 	}
 	for profile, value := range s.Profiles {
-		k.in[profile] = toNumber(value)
+		k.profiles[profile] = toNumber(value)
 	}
 	if s.Check != nil {
 		k.check = func(p *Policy, n int64) error { return s.Check(p, k.typed(n).(T)) }

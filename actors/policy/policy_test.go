@@ -57,10 +57,10 @@ func TestAWrongDeclarationIsToldWhenARegistryIsMade(t *testing.T) {
 		return s
 	}
 	for _, c := range []struct {
-		name    string
-		usual   int
-		setting Setting[int]
-		want    string // in the error
+		name         string
+		defaultValue int
+		setting      Setting[int]
+		want         string // in the error
 	}{
 		{"rows", 5, good, "the policy key rows is declared by actors/feature/a and by actors/feature/b"},
 		{"other", 11, good, "the profile kaliu is not valid: other is 11; it must be from 1 to 10"},
@@ -75,7 +75,7 @@ func TestAWrongDeclarationIsToldWhenARegistryIsMade(t *testing.T) {
 		if err := keys.check(); err != nil {
 			t.Fatal(err)
 		}
-		declareIn(&keys, "actors/feature/b", c.name, c.usual, c.setting)
+		declareIn(&keys, "actors/feature/b", c.name, c.defaultValue, c.setting)
 		if err := keys.check(); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v, want an error with %q", err, c.want)
 		}

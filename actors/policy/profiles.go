@@ -33,7 +33,7 @@ func (keys policyKeys) check() error {
 			errs = append(errs, fmt.Errorf("the policy key %s is declared by %s and by %s; one of them must be renamed", k.Name, other, k.Owner))
 		}
 		owners[k.Name] = k.Owner
-		errs = append(errs, k.wellDeclared())
+		errs = append(errs, k.checkDeclaration())
 	}
 	for _, name := range profiles {
 		p := keys.profile(name)
@@ -44,10 +44,10 @@ func (keys policyKeys) check() error {
 	return errors.Join(errs...)
 }
 
-// wellDeclared returns an error if a declaration is incomplete.
-func (k *Key) wellDeclared() error {
+// checkDeclaration returns an error if a declaration is incomplete.
+func (k *Key) checkDeclaration() error {
 	_, isCount := k.kind.(int)
-	for _, profile := range slices.Concat(slices.Sorted(maps.Keys(k.in)), slices.Sorted(maps.Keys(k.promised))) {
+	for _, profile := range slices.Concat(slices.Sorted(maps.Keys(k.profiles)), slices.Sorted(maps.Keys(k.promised))) {
 		if !slices.Contains(profiles, profile) {
 			return fmt.Errorf("the policy key %s of %s has a value in %q, which is no profile", k.Name, k.Owner, profile)
 		}

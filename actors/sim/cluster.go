@@ -14,12 +14,12 @@ import (
 // Machines are what the nodes of a Cluster run on: a log, disks and a network, with their faults. Only Pass and Settle let
 // them work. Their time is not that of the entities, for which hours go by between two heartbeats.
 type Machines interface {
-	Pass(time.Duration)
-	// Storm begins faults, and Calm ends them.
-	Storm()
-	Calm()
-	// BlackOut cuts the power of all for a moment.
-	BlackOut()
+	Advance(time.Duration)
+	// StartFaults begins faults, and Calm ends them.
+	StartFaults()
+	StopFaults()
+	// CutAllPower cuts the power of all for a moment.
+	CutAllPower()
 	// Settle waits until done is true and all nodes have applied everything, and compares their stores.
 	Settle(what string, done func() bool)
 	Err() error
@@ -85,11 +85,11 @@ func (c *Cluster) Found(db *storage.DB) error {
 // Run performs some random actions in a storm, and then the final checks. It returns the first failure.
 func (c *Cluster) Run(steps int) error {
 	c.settle()
-	c.machines.Storm()
+	c.machines.StartFaults()
 	for i := 0; i < steps && c.Err() == nil; i++ {
 		c.step()
 	}
-	c.machines.Calm()
+	c.machines.StopFaults()
 	for _, check := range []func(){c.compareNodes, c.end, c.compareNodes} {
 		if c.Err() == nil {
 			check()
@@ -143,7 +143,7 @@ func (c *Cluster) step() {
 
 // lapse lets the machines work for at most some time.
 func (c *Cluster) lapse(most time.Duration) {
-	c.machines.Pass(time.Duration(c.w.rng.Int64N(int64(most))))
+	c.machines.Advance(time.Duration(c.w.rng.Int64N(int64(most))))
 	c.reconnect()
 }
 
@@ -217,7 +217,7 @@ func (c *Cluster) waitsFor() string {
 func (c *Cluster) compareNodes() {
 	c.settle()
 	c.machines.Settle("the stores can be compared", func() bool { return true })
-	c.machines.Pass(10 * time.Millisecond)
+	c.machines.Advance(10 * time.Millisecond)
 	for _, n := range c.nodes {
 		for ref, last := range c.w.check.oracle.logs {
 			if c.Err() == nil && n.level() && n.door.Idle() && n.heads[ref] != last {

@@ -310,7 +310,7 @@ func (w *world) pass(d time.Duration) {
 // With midSync, the power fails during the sync of a commit.
 func (w *world) crash(midSync bool) error {
 	if w.cluster != nil {
-		w.cluster.machines.BlackOut()
+		w.cluster.machines.CutAllPower()
 		w.settle()
 		return nil
 	}

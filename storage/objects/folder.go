@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	// fanDigits of a name choose one of a tenant's 4,096 folders, so that each has 250 of a
+	// fanoutDigits of a name choose one of a tenant's 4,096 folders, so that each has 250 of a
 	// million objects. Two levels of 256 would take 256 MB and a new folder for most early objects.
-	fanDigits = 3
-	// draftSuffix ends the name of an object that is being put.
-	draftSuffix = ".new"
+	fanoutDigits = 3
+	// tempSuffix ends the name of an object that is being put.
+	tempSuffix = ".new"
 	// listBatch is the number of names that List holds of each folder.
 	listBatch = 256
 )
@@ -79,7 +79,7 @@ func (f *folder) put(ctx context.Context, file, path string) error {
 	if err != nil {
 		return err
 	}
-	dir, draft := filepath.Dir(file), file+draftSuffix
+	dir, draft := filepath.Dir(file), file+tempSuffix
 	if err := errors.Join(f.makeFolder(filepath.Dir(dir)), f.makeFolder(dir), remove(draft)); err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func copyFile(ctx context.Context, to, from string, size int64) error {
 	if err != nil {
 		return err
 	}
-	if _, err = io.Copy(dst, &exact{src, ctx, size}); err == nil {
+	if _, err = io.Copy(dst, &exactReader{src, ctx, size}); err == nil {
 		err = dst.Sync()
 	}
 	return errors.Join(err, dst.Close())
@@ -154,7 +154,7 @@ func (f *folder) Open(ctx context.Context, name string, offset, length int64) (i
 	if err != nil {
 		return nil, fmt.Errorf("open an object: %w", errors.Join(err, file.Close()))
 	}
-	return &exact{file, ctx, length}, nil
+	return &exactReader{file, ctx, length}, nil
 }
 
 func (f *folder) Delete(ctx context.Context, name string) error {
@@ -164,7 +164,7 @@ func (f *folder) Delete(ctx context.Context, name string) error {
 	}
 	defer unlock()
 	file := f.file(name)
-	if err = errors.Join(remove(file+draftSuffix), remove(file)); err == nil {
+	if err = errors.Join(remove(file+tempSuffix), remove(file)); err == nil {
 		// Also if nothing was there: an earlier Delete may have been interrupted before this step.
 		err = syncPath(filepath.Dir(file))
 	}
@@ -253,7 +253,7 @@ func (f *folder) lock(ctx context.Context, name string) (unlock func(), err erro
 
 func (f *folder) file(name string) string {
 	tenant, digits, _ := strings.Cut(name, "/")
-	return filepath.Join(f.dir, tenant, digits[:fanDigits], digits)
+	return filepath.Join(f.dir, tenant, digits[:fanoutDigits], digits)
 }
 
 // present fails if the whole folder is gone, which says nothing about any one object.

@@ -60,7 +60,7 @@ func (m *Mirror) Copies() Store { return m.to }
 
 // replace leaves no half of a file under its name.
 func replace(ctx context.Context, to, from string, bytes int64) error {
-	draft := to + draftSuffix
+	draft := to + tempSuffix
 	err := remove(draft)
 	if err == nil && os.Link(from, draft) != nil {
 		err = copyFile(ctx, draft, from, bytes)

@@ -71,14 +71,14 @@ func sizeOf(path string) (int64, error) {
 	return info.Size(), nil
 }
 
-// exact reads a number of bytes, or fails. It stops when its context ends.
-type exact struct {
+// exactReader reads a number of bytes, or fails. It stops when its context ends.
+type exactReader struct {
 	io.ReadCloser
 	ctx  context.Context
 	left int64
 }
 
-func (e *exact) Read(p []byte) (int, error) {
+func (e *exactReader) Read(p []byte) (int, error) {
 	if e.left == 0 {
 		return 0, io.EOF
 	}

@@ -152,22 +152,22 @@ func (b *bucket) Put(ctx context.Context, name, path string) error {
 	}
 	size, err := sizeOf(path)
 	if err != nil {
-		return failed("put", err)
+		return wrapS3Error("put", err)
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return failed("put", err)
+		return wrapS3Error("put", err)
 	}
 	defer f.Close()
 	// The server refuses a body that does not match this sum, which is signed. Every S3 knows
 	// MD5, while newer sums and signed chunks are known only to some.
 	sum := md5.New()
-	if _, err := io.Copy(sum, &exact{f, ctx, size}); err != nil {
-		return failed("put", err)
+	if _, err := io.Copy(sum, &exactReader{f, ctx, size}); err != nil {
+		return wrapS3Error("put", err)
 	}
 	_, err = b.client.PutObject(ctx, b.name, b.prefix+name, io.NewSectionReader(f, 0, size), size,
 		base64.StdEncoding.EncodeToString(sum.Sum(nil)), "", minio.PutObjectOptions{DisableContentSha256: true})
-	return failed("put", err)
+	return wrapS3Error("put", err)
 }
 
 func (b *bucket) Open(ctx context.Context, name string, offset, length int64) (io.ReadCloser, error) {
@@ -187,11 +187,11 @@ func (b *bucket) Open(ctx context.Context, name string, offset, length int64) (i
 	switch answer := minio.ToErrorResponse(err); {
 	case err == nil:
 	case answer.Code == minio.NoSuchKey:
-		return nil, failed("open", ErrNotFound)
+		return nil, wrapS3Error("open", ErrNotFound)
 	case answer.StatusCode == http.StatusRequestedRangeNotSatisfiable:
-		return nil, failed("open", ErrDamaged)
+		return nil, wrapS3Error("open", ErrDamaged)
 	default:
-		return nil, failed("open", err)
+		return nil, wrapS3Error("open", err)
 	}
 	switch {
 	case info.Size < last-first+1 && first >= 0:
@@ -199,9 +199,9 @@ func (b *bucket) Open(ctx context.Context, name string, offset, length int64) (i
 	case first > 0 && !strings.HasPrefix(header.Get("Content-Range"), fmt.Sprintf("bytes %d-", first)):
 		err = errors.New("the server has sent another range")
 	default:
-		return &exact{body, ctx, length}, nil
+		return &exactReader{body, ctx, length}, nil
 	}
-	return nil, failed("open", errors.Join(err, body.Close()))
+	return nil, wrapS3Error("open", errors.Join(err, body.Close()))
 }
 
 func (b *bucket) Delete(ctx context.Context, name string) error {
@@ -212,25 +212,25 @@ func (b *bucket) Delete(ctx context.Context, name string) error {
 	if minio.ToErrorResponse(err).Code == minio.NoSuchKey { // Google says so, Amazon does not.
 		return nil
 	}
-	return failed("delete", err)
+	return wrapS3Error("delete", err)
 }
 
 func (b *bucket) List(ctx context.Context, yield func(name string, bytes int64, at time.Time) bool) error {
 	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix, Recursive: true}) {
 		if o.Err != nil {
-			return failed("list", o.Err)
+			return wrapS3Error("list", o.Err)
 		}
 		name := strings.TrimPrefix(o.Key, b.prefix)
 		if validName.MatchString(name) && !yield(name, o.Size, o.LastModified) {
 			return nil
 		}
 	}
-	return failed("list", ctx.Err())
+	return wrapS3Error("list", ctx.Err())
 }
 
-// failed says what has failed. Of an answer it keeps only the status and the code, because the
+// wrapS3Error says what has failed. Of an answer it keeps only the status and the code, because the
 // text may repeat the request with its key and signature.
-func failed(action string, err error) error {
+func wrapS3Error(action string, err error) error {
 	if err == nil {
 		return nil
 	}

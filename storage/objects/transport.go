@@ -60,7 +60,7 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	req = req.WithContext(ctx)
 	if req.Body != nil {
 		settle := min(time.Duration(req.ContentLength>>20)*settlePerMiB, maxSettle)
-		body := &sending{ReadCloser: req.Body, stall: t.stall, settle: settle, timer: timer, left: req.ContentLength}
+		body := &requestBody{ReadCloser: req.Body, stall: t.stall, settle: settle, timer: timer, left: req.ContentLength}
 		defer body.end()
 		req.Body = body
 	}
@@ -76,12 +76,12 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		cancel(nil)
 		return nil, err
 	}
-	resp.Body = &receiving{resp.Body, t.stall, timer, cancel}
+	resp.Body = &responseBody{resp.Body, t.stall, timer, cancel}
 	return resp, nil
 }
 
-// sending is the body of a request. Each Read shows that the bytes before it were sent.
-type sending struct {
+// requestBody is the body of a request. Each Read shows that the bytes before it were sent.
+type requestBody struct {
 	io.ReadCloser
 	stall, settle time.Duration
 
@@ -90,7 +90,7 @@ type sending struct {
 	left  int64
 }
 
-func (s *sending) Read(p []byte) (int, error) {
+func (s *requestBody) Read(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.timer == nil {
@@ -106,27 +106,27 @@ func (s *sending) Read(p []byte) (int, error) {
 }
 
 // end keeps net/http, which may go on reading, away from a file that the next attempt sends.
-func (s *sending) end() {
+func (s *requestBody) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.timer = nil
 }
 
-// receiving is the body of a response. Its timer runs only while somebody waits for bytes.
-type receiving struct {
+// responseBody is the body of a response. Its timer runs only while somebody waits for bytes.
+type responseBody struct {
 	io.ReadCloser
 	stall  time.Duration
 	timer  *time.Timer
 	cancel context.CancelCauseFunc
 }
 
-func (r *receiving) Read(p []byte) (int, error) {
+func (r *responseBody) Read(p []byte) (int, error) {
 	r.timer.Reset(r.stall)
 	defer r.timer.Stop()
 	return r.ReadCloser.Read(p)
 }
 
-func (r *receiving) Close() error {
+func (r *responseBody) Close() error {
 	defer r.cancel(nil)
 	return r.ReadCloser.Close()
 }

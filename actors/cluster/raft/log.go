@@ -61,14 +61,14 @@ var beginKey, stateKey = []byte{'b'}, []byte{'h'}
 
 func entryKey(index uint64) []byte { return binary.BigEndian.AppendUint64([]byte{'e'}, index) }
 
-func words(all ...uint64) (b []byte) {
+func encodeUint64s(all ...uint64) (b []byte) {
 	for _, w := range all {
 		b = binary.BigEndian.AppendUint64(b, w)
 	}
 	return b
 }
 
-func word(b []byte, i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
+func uint64At(b []byte, i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
 
 // OpenLog reads the log in a store, which is empty for a new member.
 func OpenLog(db *storage.DB) (*Log, error) {
@@ -78,12 +78,12 @@ func OpenLog(db *storage.DB) (*Log, error) {
 	err := db.Scan(nil, nil, false, func(key, val []byte) bool {
 		switch {
 		case bytes.Equal(key, beginKey) && len(val) == 16:
-			l.begin = EntryID{word(val, 0), word(val, 1)}
+			l.begin = EntryID{uint64At(val, 0), uint64At(val, 1)}
 		case bytes.Equal(key, stateKey) && len(val) == 24:
-			l.state = hardState{word(val, 0), word(val, 1), word(val, 2)}
+			l.state = hardState{uint64At(val, 0), uint64At(val, 1), uint64At(val, 2)}
 		case bytes.Equal(key, entryKey(l.last()+1)) && len(val) > 8:
 			end += int64(len(val[9:])) + entryBytes
-			l.slots = append(l.slots, slot{term: word(val, 0), end: end})
+			l.slots = append(l.slots, slot{term: uint64At(val, 0), end: end})
 		default:
 			bad = fmt.Errorf("%w: after entry %d it has the row %x", storage.ErrDamaged, l.last(), key)
 		}
@@ -95,9 +95,9 @@ func OpenLog(db *storage.DB) (*Log, error) {
 	return l, nil
 }
 
-// meet makes the log fit a machine that has applied an entry. If it lacks that entry, the machine is a copy of another
+// reconcile makes the log fit a machine that has applied an entry. If it lacks that entry, the machine is a copy of another
 // member's, and nothing in the log counts any more. The vote stays.
-func (l *Log) meet(applied EntryID) error {
+func (l *Log) reconcile(applied EntryID) error {
 	if applied.Index < l.begin.Index {
 		return ErrBehind
 	}
@@ -113,11 +113,11 @@ func (l *Log) meet(applied EntryID) error {
 }
 
 func (l *Log) beginRow(p EntryID) entity.Write {
-	return entity.Write{Key: beginKey, Val: words(p.Index, p.Term)}
+	return entity.Write{Key: beginKey, Val: encodeUint64s(p.Index, p.Term)}
 }
 
 func (l *Log) stateRow() entity.Write {
-	return entity.Write{Key: stateKey, Val: words(l.state.term, l.state.vote, l.state.commit)}
+	return entity.Write{Key: stateKey, Val: encodeUint64s(l.state.term, l.state.vote, l.state.commit)}
 }
 
 // write stores what some messages of raft ask for, with one fsync. A commit alone is not worth one.
@@ -257,7 +257,7 @@ func (l *Log) Entries(from, to, most uint64) (all []*pb.Entry, err error) {
 	}
 	if cached := l.begin.Index + 1 + uint64(l.cached); from < cached {
 		err = l.db.Scan(entryKey(from), entryKey(min(to, cached)), false, func(key, val []byte) bool {
-			return take(&pb.Entry{Index: new(word(key[1:], 0)), Term: new(word(val, 0)), Type: new(pb.EntryType(val[8])), Data: bytes.Clone(val[9:])})
+			return take(&pb.Entry{Index: new(uint64At(key[1:], 0)), Term: new(uint64At(val, 0)), Type: new(pb.EntryType(val[8])), Data: bytes.Clone(val[9:])})
 		})
 		return all, err
 	}
@@ -269,7 +269,7 @@ func (l *Log) Entries(from, to, most uint64) (all []*pb.Entry, err error) {
 // EntriesAfter yields the data of all entries after one, committed or not, with whether they change the members. It is for the last
 // survivor of a group: any of them may have been acknowledged.
 func (l *Log) EntriesAfter(applied EntryID, yield func(Entry) error) error {
-	if err := l.meet(applied); err != nil {
+	if err := l.reconcile(applied); err != nil {
 		return err
 	}
 	for next := applied.Index + 1; next <= l.Last().Index; {
@@ -287,26 +287,26 @@ func (l *Log) EntriesAfter(applied EntryID, yield func(Entry) error) error {
 	return nil
 }
 
-// A groupLog adds what only a Member knows to a Log.
-type groupLog struct {
+// A raftStorage adds what only a Member knows to a Log.
+type raftStorage struct {
 	*Log
 	members *pb.ConfState // guarded by the Member's mu
 	fail    func(error)
 }
 
 // InitialState implements raft.Storage.
-func (g *groupLog) InitialState() (*pb.HardState, *pb.ConfState, error) {
+func (g *raftStorage) InitialState() (*pb.HardState, *pb.ConfState, error) {
 	return &pb.HardState{Term: new(g.state.term), Vote: new(g.state.vote), Commit: new(g.state.commit)}, g.members, nil
 }
 
 // Snapshot implements raft.Storage. It only says where the log begins.
-func (g *groupLog) Snapshot() (*pb.Snapshot, error) {
+func (g *raftStorage) Snapshot() (*pb.Snapshot, error) {
 	begin := g.LastTrimmed()
 	return &pb.Snapshot{Metadata: &pb.SnapshotMetadata{Index: &begin.Index, Term: &begin.Term, ConfState: g.members}}, nil
 }
 
 // Entries reports a disk that cannot be read, at which raft only panics.
-func (g *groupLog) Entries(from, to, most uint64) ([]*pb.Entry, error) {
+func (g *raftStorage) Entries(from, to, most uint64) ([]*pb.Entry, error) {
 	all, err := g.Log.Entries(from, to, most)
 	if err != nil && err != raft.ErrCompacted && err != raft.ErrUnavailable {
 		g.fail(fmt.Errorf("read the cluster's log: %w", err))

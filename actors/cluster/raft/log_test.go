@@ -54,7 +54,7 @@ func appending(term, from uint64, data ...string) []*pb.Message {
 // filled returns a log with the entries 2 to 5, of term 2.
 func (d *disk) filled() *Log {
 	l := d.open()
-	d.must(errors.Join(l.meet(First), l.write(appending(2, 2, "a", "b", "c", "d"))))
+	d.must(errors.Join(l.reconcile(First), l.write(appending(2, 2, "a", "b", "c", "d"))))
 	return l
 }
 
@@ -86,9 +86,9 @@ func TestALogIsTheSameAfterAPowerCut(t *testing.T) {
 		}, "{1 1} 2/2:a 3/2:b 4/2:c 5/3:x vote 7/3"},
 		{"a trim", func(l *Log) error { return l.trim(3) }, "{3 2} 4/2:c 5/2:d vote 7/2"},
 		{"a trim of all", func(l *Log) error { return l.trim(5) }, "{5 2} vote 7/2"},
-		{"a machine with one of its entries", func(l *Log) error { return l.meet(EntryID{4, 2}) }, "{1 1} 2/2:a 3/2:b 4/2:c 5/2:d vote 7/2"},
-		{"a copy from beyond its end", func(l *Log) error { return l.meet(EntryID{9, 2}) }, "{9 2} vote 7/2"},
-		{"a copy with another entry", func(l *Log) error { return l.meet(EntryID{4, 3}) }, "{4 3} vote 0/3"},
+		{"a machine with one of its entries", func(l *Log) error { return l.reconcile(EntryID{4, 2}) }, "{1 1} 2/2:a 3/2:b 4/2:c 5/2:d vote 7/2"},
+		{"a copy from beyond its end", func(l *Log) error { return l.reconcile(EntryID{9, 2}) }, "{9 2} vote 7/2"},
+		{"a copy with another entry", func(l *Log) error { return l.reconcile(EntryID{4, 3}) }, "{4 3} vote 0/3"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := newDisk(t)
@@ -112,7 +112,7 @@ func TestALogSaysWhatItDoesNotHave(t *testing.T) {
 		{second(l.Term(6)), raft.ErrUnavailable},
 		{second(l.Entries(3, 5, 1)), raft.ErrCompacted},
 		{second(l.Entries(4, 7, 1)), raft.ErrUnavailable},
-		{l.meet(EntryID{2, 2}), ErrBehind},
+		{l.reconcile(EntryID{2, 2}), ErrBehind},
 	} {
 		if c.got != c.want {
 			t.Errorf("case %d: the error is %v, want %v", i, c.got, c.want)

@@ -77,25 +77,25 @@ const (
 // A Member is this node's part of a group.
 type Member struct {
 	cfg             Config
-	log             groupLog
+	log             raftStorage
 	writes, applies chan struct{} // wake the goroutines of Run
 
-	mu      sync.Mutex // guards what is below; see unlock
-	node    *raft.RawNode
-	status  Status
-	ended   bool
-	toWrite []*pb.Message
-	toApply []*pb.Message
-	early   []*pb.Message // for each member the last one that waits for an entry to be applied; see send
-	writing int           // for how many ticks Write has been at work, from 1; 0: it is not
-	then    []func()
+	mu        sync.Mutex // guards what is below; see unlock
+	node      *raft.RawNode
+	status    Status
+	ended     bool
+	toWrite   []*pb.Message
+	toApply   []*pb.Message
+	deferred  []*pb.Message // for each member the last one that waits for an entry to be applied; see send
+	writing   int           // for how many ticks Write has been at work, from 1; 0: it is not
+	callbacks []func()
 
-	held     []*proposal // raft takes none while the lead is handed over
-	proposed map[uint64]*proposal
-	appended uint64 // the last entry that raft has asked to write
-	reads    reads
-	tie      tie
-	trim     struct{ wanted, synced uint64 }
+	held      []*proposal // raft takes none while the lead is handed over
+	proposed  map[uint64]*proposal
+	appended  uint64 // the last entry that raft has asked to write
+	reads     readQueue
+	splitVote splitVote
+	trim      struct{ wanted, synced uint64 }
 }
 
 // Status says where a member stands.
@@ -109,14 +109,14 @@ type Status struct {
 // Start continues a member where its log and its machine are.
 func Start(cfg Config) (*Member, error) {
 	cfg.Log.mutant = cfg.Mutant
-	if err := cfg.Log.meet(cfg.Applied); err != nil {
+	if err := cfg.Log.reconcile(cfg.Applied); err != nil {
 		return nil, err
 	}
 	m := &Member{
 		cfg: cfg, writes: make(chan struct{}, 1), applies: make(chan struct{}, 1),
-		status: Status{Applied: cfg.Applied}, proposed: map[uint64]*proposal{}, reads: newReads(),
+		status: Status{Applied: cfg.Applied}, proposed: map[uint64]*proposal{}, reads: newReadQueue(),
 	}
-	m.log = groupLog{cfg.Log, &pb.ConfState{Voters: cfg.Voters, Learners: cfg.Learners}, m.end}
+	m.log = raftStorage{cfg.Log, &pb.ConfState{Voters: cfg.Voters, Learners: cfg.Learners}, m.end}
 	var err error
 	m.node, err = raft.NewRawNode(&raft.Config{
 		ID: cfg.ID, Storage: &m.log, Applied: cfg.Applied.Index, ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks,
@@ -150,10 +150,10 @@ func (m *Member) Tick() {
 		return
 	}
 	m.node.Tick()
-	m.tickTie()
+	m.tickSplitVote()
 	if m.writing > 0 {
 		if m.writing++; m.writing%stuckTicks == 0 {
-			m.handOver()
+			m.transferLeadership()
 		}
 	}
 	held := m.held
@@ -174,7 +174,7 @@ func (m *Member) Step(msg *Message) {
 		m.end(ErrRolledBack)
 	default:
 		if kind == pb.MsgVote {
-			m.noteRival(msg)
+			m.noteCandidate(msg)
 		}
 		_ = m.node.Step(msg) // It refuses those of members that it does not know.
 	}
@@ -193,7 +193,7 @@ func (m *Member) end(err error) {
 		return
 	}
 	m.ended, m.status.Leader, m.status.Leading = true, 0, false
-	m.lose()
+	m.failProposals()
 	m.failReads()
 	if m.cfg.Changed(); err != nil {
 		m.cfg.Fail(err)
@@ -210,8 +210,8 @@ func (m *Member) Stop() {
 // unlock hands out the work that raft has found, unlocks mu, and then calls those who wait for results.
 func (m *Member) unlock() {
 	m.drain()
-	then := m.then
-	m.then = nil
+	then := m.callbacks
+	m.callbacks = nil
 	m.mu.Unlock()
 	for _, f := range then {
 		f()
@@ -226,7 +226,7 @@ func (m *Member) drain() {
 			m.route(msg)
 		}
 		for _, answer := range rd.ReadStates {
-			m.answered(answer)
+			m.handleReadState(answer)
 		}
 	}
 }
@@ -238,9 +238,9 @@ func (m *Member) noteLeader() {
 	}
 	m.status.Term, m.status.Leader = now.GetTerm(), now.Lead
 	m.status.Leading = m.cfg.Mutant.Is(mutant.LeadsEarly) && now.Lead == m.cfg.ID
-	m.lose()
+	m.failProposals()
 	m.cfg.Changed()
-	m.askAgain()
+	m.retryReadIndex()
 }
 
 func (m *Member) route(msg *pb.Message) {
@@ -273,7 +273,7 @@ func (m *Member) send(msg *pb.Message) {
 	switch kind, applied := msg.GetType(), m.status.Applied.Index; {
 	case kind != pb.MsgApp && kind != pb.MsgHeartbeat, msg.GetCommit() <= applied, m.cfg.Mutant.Is(mutant.FollowerAhead):
 	case kind == pb.MsgApp && len(msg.Entries) == 0:
-		m.early = append(slices.DeleteFunc(m.early, func(old *pb.Message) bool { return old.GetTo() == msg.GetTo() }), msg)
+		m.deferred = append(slices.DeleteFunc(m.deferred, func(old *pb.Message) bool { return old.GetTo() == msg.GetTo() }), msg)
 		return
 	default:
 		msg.Commit = &applied
@@ -281,10 +281,10 @@ func (m *Member) send(msg *pb.Message) {
 	m.cfg.Send(msg)
 }
 
-// sendEarly sends the messages that have waited for the entries that are applied now.
-func (m *Member) sendEarly() {
-	early := m.early
-	m.early = nil
+// sendDeferred sends the messages that have waited for the entries that are applied now.
+func (m *Member) sendDeferred() {
+	early := m.deferred
+	m.deferred = nil
 	for i := 0; i < len(early) && !m.ended; i++ {
 		m.send(early[i])
 	}

@@ -57,7 +57,7 @@ func (m *Member) propose(p *proposal) {
 		p.term = m.status.Term
 	}
 	if m.drain(); !m.status.Leading || m.status.Term != p.term {
-		m.conclude(p, ErrLost)
+		m.complete(p, ErrLost)
 		return
 	}
 	err := raft.ErrProposalDropped
@@ -76,27 +76,27 @@ func (m *Member) propose(p *proposal) {
 	m.proposed[m.appended] = p
 }
 
-func (m *Member) conclude(p *proposal, err error) {
-	m.then = append(m.then, func() { p.done(err) })
+func (m *Member) complete(p *proposal, err error) {
+	m.callbacks = append(m.callbacks, func() { p.done(err) })
 }
 
-// settle concludes the proposals up to an entry.
-func (m *Member) settle(through uint64) {
+// completeThrough concludes the proposals up to an entry.
+func (m *Member) completeThrough(through uint64) {
 	for _, index := range slices.Sorted(maps.Keys(m.proposed)) {
 		if p := m.proposed[index]; index <= through {
 			delete(m.proposed, index)
-			m.conclude(p, p.err)
+			m.complete(p, p.err)
 		}
 	}
 }
 
-// lose fails all proposals.
-func (m *Member) lose() {
+// failProposals fails all proposals.
+func (m *Member) failProposals() {
 	for _, index := range slices.Sorted(maps.Keys(m.proposed)) {
-		m.conclude(m.proposed[index], ErrLost)
+		m.complete(m.proposed[index], ErrLost)
 	}
 	for _, p := range m.held {
-		m.conclude(p, ErrLost)
+		m.complete(p, ErrLost)
 	}
 	clear(m.proposed)
 	m.held = nil
@@ -107,10 +107,10 @@ func (m *Member) lose() {
 func (m *Member) TransferLeadership(among ...uint64) bool {
 	m.mu.Lock()
 	defer m.unlock()
-	return m.handOver(among...)
+	return m.transferLeadership(among...)
 }
 
-func (m *Member) handOver(among ...uint64) bool {
+func (m *Member) transferLeadership(among ...uint64) bool {
 	var best, most uint64
 	m.node.WithProgress(func(id uint64, kind raft.ProgressType, p tracker.Progress) {
 		if id != m.cfg.ID && kind == raft.ProgressTypePeer && p.Match > most && (among == nil || slices.Contains(among, id)) {

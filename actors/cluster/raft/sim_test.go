@@ -17,29 +17,29 @@ import (
 	"kith/storage"
 )
 
-// A ledger is a machine that counts. As a host does, a leader reads the count once, and then proposes the next numbers
+// A counterApp is a machine that counts. As a host does, a leader reads the count once, and then proposes the next numbers
 // without waiting. So an entry that is lost, doubled, overtaken or made from an old state shows as a wrong number.
-type ledger struct {
-	w       *rafttest.World
-	open    bool   // leaders propose
-	authors []int  // of each number that was applied anywhere
-	clerks  int    // so far
-	waiting int    // proposals and reads of running nodes
-	acked   uint64 // the highest number that was acknowledged
-	ackedBy uint64 // the node that has done that
-	leader  *book  // the last one that has begun to lead
+type counterApp struct {
+	w       *rafttest.Sim
+	open    bool            // leaders propose
+	authors []int           // of each number that was applied anywhere
+	clerks  int             // so far
+	waiting int             // proposals and reads of running nodes
+	acked   uint64          // the highest number that was acknowledged
+	ackedBy uint64          // the node that has done that
+	leader  *counterMachine // the last one that has begun to lead
 }
 
-// A line is the data of an entry.
-type line struct {
+// A counterEntry is the data of an entry.
+type counterEntry struct {
 	Number  uint64
 	Author  int
 	Filler  string
 	Members *rafttest.Members
 }
 
-// A balance is the row that each entry replaces.
-type balance struct {
+// A counterState is the row that each entry replaces.
+type counterState struct {
 	Place   raft.EntryID
 	Members rafttest.Members
 	Count   uint64
@@ -52,7 +52,7 @@ func text(v any) []byte {
 	return b
 }
 
-func readBalance(db *storage.DB) (b balance, err error) {
+func readCounterState(db *storage.DB) (b counterState, err error) {
 	val, _, err := db.Get(balanceKey)
 	if err == nil {
 		err = json.Unmarshal(val, &b)
@@ -60,35 +60,35 @@ func readBalance(db *storage.DB) (b balance, err error) {
 	return b, err
 }
 
-func (l *ledger) Found(db *storage.DB, m rafttest.Members) error {
-	return db.Commit([]entity.Write{{Key: balanceKey, Val: text(balance{Place: raft.First, Members: m})}})
+func (l *counterApp) Found(db *storage.DB, m rafttest.Members) error {
+	return db.Commit([]entity.Write{{Key: balanceKey, Val: text(counterState{Place: raft.First, Members: m})}})
 }
 
-func (l *ledger) Read(db *storage.DB) (raft.EntryID, rafttest.Members, error) {
-	b, err := readBalance(db)
+func (l *counterApp) Read(db *storage.DB) (raft.EntryID, rafttest.Members, error) {
+	b, err := readCounterState(db)
 	return b.Place, b.Members, err
 }
 
-func (l *ledger) Encode(m rafttest.Members) []byte { return text(line{Members: &m}) }
+func (l *counterApp) Encode(m rafttest.Members) []byte { return text(counterEntry{Members: &m}) }
 
-func (l *ledger) Start(n *rafttest.Node) (m raft.StateMachine, err error) {
-	b := &book{ledger: l, n: n}
+func (l *counterApp) Start(n *rafttest.Node) (m raft.StateMachine, err error) {
+	b := &counterMachine{counterApp: l, n: n}
 	n.Changed = b.changed
 	n.After(0, b.read)
-	b.balance, err = readBalance(n.DB)
+	b.counterState, err = readCounterState(n.DB)
 	return b, err
 }
 
-// A book is the ledger on one node.
-type book struct {
-	*ledger
+// A counterMachine is the ledger on one node.
+type counterMachine struct {
+	*counterApp
 	n *rafttest.Node
-	balance
+	counterState
 	term uint64 // the last one in which it has led
 }
 
-func (b *book) Apply(e raft.Entry) error {
-	var in line
+func (b *counterMachine) Apply(e raft.Entry) error {
+	var in counterEntry
 	if len(e.Data) > 0 {
 		if err := json.Unmarshal(e.Data, &in); err != nil {
 			return err
@@ -103,7 +103,7 @@ func (b *book) Apply(e raft.Entry) error {
 		return fmt.Errorf("entry %v has the number %d after %d", e.EntryID, in.Number, b.Count)
 	case e.Local != nil && e.Local != in:
 		return fmt.Errorf("entry %v comes with another proposal: %v", e.EntryID, e.Local)
-	case b.leader != b && b.leader.n.Runs() && b.leader.term == b.n.Member.Status().Term && b.leader.Count < in.Number:
+	case b.leader != b && b.leader.n.Running() && b.leader.term == b.n.Member.Status().Term && b.leader.Count < in.Number:
 		return fmt.Errorf("entry %v is applied here before its leader has applied it", e.EntryID)
 	default:
 		if b.Count++; b.Count > uint64(len(b.authors)) {
@@ -111,37 +111,37 @@ func (b *book) Apply(e raft.Entry) error {
 		}
 		writes = append(writes, entity.Write{Key: fmt.Append(nil, in.Number), Val: fmt.Append(nil, in.Author)})
 	}
-	return b.n.DB.Apply(append(writes, entity.Write{Key: balanceKey, Val: text(b.balance)}))
+	return b.n.DB.Apply(append(writes, entity.Write{Key: balanceKey, Val: text(b.counterState)}))
 }
 
-func (b *book) Sync() error { return b.n.DB.Sync() }
+func (b *counterMachine) Sync() error { return b.n.DB.Sync() }
 
-func (b *book) changed() {
+func (b *counterMachine) changed() {
 	if s := b.n.Member.Status(); s.Leading && s.Term != b.term {
 		b.term, b.leader = s.Term, b
 		b.clerks++
-		(&clerk{book: b, author: b.clerks, term: s.Term, number: b.Count}).work()
+		(&proposer{counterMachine: b, author: b.clerks, term: s.Term, number: b.Count}).work()
 	}
 }
 
 // read asks again and again whether the node has everything.
-func (b *book) read() {
-	if b.n.After(b.w.Within(400*time.Millisecond), b.read); !b.open {
+func (b *counterMachine) read() {
+	if b.n.After(b.w.RandDuration(400*time.Millisecond), b.read); !b.open {
 		return
 	}
 	want, answer := b.acked, b.once()
 	b.n.Member.ReadIndex(func(sure bool) {
-		if answer(); sure && b.n.Runs() {
+		if answer(); sure && b.n.Running() {
 			if b.w.Counts["confirmed reads"]++; b.Count < want {
 				b.w.Fail("node %d has confirmed a read at the number %d, but %d was acknowledged before", b.n.ID, b.Count, want)
 			}
 		}
 	})
-	b.n.Stir()
+	b.n.Wake()
 }
 
 // once returns a function that has to be called exactly once.
-func (l *ledger) once() func() {
+func (l *counterApp) once() func() {
 	l.waiting++
 	called := false
 	return func() {
@@ -153,35 +153,35 @@ func (l *ledger) once() func() {
 	}
 }
 
-// A clerk proposes in one term. It goes on for a while after that, as a goroutine may that has not been told yet.
-type clerk struct {
-	*book
+// A proposer proposes in one term. It goes on for a while after that, as a goroutine may that has not been told yet.
+type proposer struct {
+	*counterMachine
 	author       int
 	term         uint64
 	number, last uint64 // proposed, and acknowledged
 	lost         int
 }
 
-func (c *clerk) work() {
+func (c *proposer) work() {
 	if pause := 60 * time.Millisecond; c.lost == 0 {
-		c.n.After(c.w.Within(pause), c.work)
+		c.n.After(c.w.RandDuration(pause), c.work)
 	} else if c.lost < 30 {
-		c.n.After(c.w.Within(10*pause), c.work)
+		c.n.After(c.w.RandDuration(10*pause), c.work)
 	}
 	for more := c.open; more; more = c.w.OneIn(4) {
 		c.propose()
 	}
 }
 
-func (c *clerk) propose() {
+func (c *proposer) propose() {
 	c.number++
-	in, answer := line{Number: c.number, Author: c.author}, c.once()
+	in, answer := counterEntry{Number: c.number, Author: c.author}, c.once()
 	if c.w.OneIn(20) {
 		in.Filler = strings.Repeat("x", c.w.Rand.IntN(2000)) // Several sectors.
 	}
 	c.n.Member.Propose(c.term, text(in), in, func(err error) {
 		switch answer(); {
-		case !c.n.Runs():
+		case !c.n.Running():
 		case errors.Is(err, raft.ErrLost):
 			c.lost++
 		case err != nil:
@@ -197,11 +197,11 @@ func (c *clerk) propose() {
 			}
 		}
 	})
-	c.n.Stir()
+	c.n.Wake()
 }
 
-func newLedger(w *rafttest.World) *ledger {
-	l := &ledger{w: w, open: true}
+func newCounterApp(w *rafttest.Sim) *counterApp {
+	l := &counterApp{w: w, open: true}
 	w.Found(l, rafttest.NewDisk())
 	return l
 }
@@ -209,12 +209,12 @@ func newLedger(w *rafttest.World) *ledger {
 // stormFor is how long the faults of one seed go on.
 const stormFor = 15 * time.Second
 
-func simulate(w *rafttest.World) error {
+func simulate(w *rafttest.Sim) error {
 	return w.Run(func() {
-		l := newLedger(w)
-		w.Storm()
-		w.Pass(stormFor)
-		w.Calm()
+		l := newCounterApp(w)
+		w.StartFaults()
+		w.Advance(stormFor)
+		w.StopFaults()
 		before := l.acked
 		w.Await("something is acknowledged after the faults", func() bool { return l.acked > before+10 })
 		l.open = false
@@ -222,7 +222,7 @@ func simulate(w *rafttest.World) error {
 		if w.Err() != nil {
 			return
 		}
-		if b, err := readBalance(w.Leader().DB); w.Check(err) && b.Count < l.acked {
+		if b, err := readCounterState(w.Leader().DB); w.Check(err) && b.Count < l.acked {
 			w.Fail("the count is %d at the end, but %d was acknowledged", b.Count, l.acked)
 		}
 	})
@@ -276,12 +276,12 @@ func TestSimulatedFailoversAreQuick(t *testing.T) {
 		o.Voters = []int{5, 3, 3}[o.Seed%3]
 		w := rafttest.New(t, o)
 		return w.Run(func() {
-			l := newLedger(w)
+			l := newCounterApp(w)
 			for i := 0; i < perSeed && w.Await("a node leads", func() bool { return w.Leader() != nil }); i++ {
-				w.Pass(300*time.Millisecond + w.Within(100*time.Millisecond))
+				w.Advance(300*time.Millisecond + w.RandDuration(100*time.Millisecond))
 				old, began, before := w.Leader(), w.Now(), uint64(len(l.authors))
 				term := w.Last().Term
-				old.Cut(time.Hour)
+				old.CutPower(time.Hour)
 				w.Await("another node acknowledges", func() bool { return l.acked > before && l.ackedBy != old.ID })
 				took = append(took, w.Now()-began)
 				if w.Now()-began > time.Second {

@@ -4,18 +4,18 @@ import (
 	"testing"
 )
 
-// idle is a machine without state.
-type idle struct{}
+// nopMachine is a machine without state.
+type nopMachine struct{}
 
-func (idle) Apply(Entry) error { return nil }
-func (idle) Sync() error       { return nil }
+func (nopMachine) Apply(Entry) error { return nil }
+func (nopMachine) Sync() error       { return nil }
 
 func TestATieIsSettledLongBeforeTheNextTimeout(t *testing.T) {
 	var sent []*Message
 	members := map[uint64]*Member{} // The third one is off.
 	for _, id := range []uint64{1, 2} {
 		m, err := Start(Config{
-			ID: id, Log: newDisk(t).open(), Machine: idle{}, Applied: First, Voters: []uint64{1, 2, 3},
+			ID: id, Log: newDisk(t).open(), Machine: nopMachine{}, Applied: First, Voters: []uint64{1, 2, 3},
 			Send: func(m *Message) { sent = append(sent, m) }, Changed: func() {}, Fail: func(err error) { t.Error(err) },
 		})
 		if err != nil {

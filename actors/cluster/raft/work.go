@@ -59,7 +59,7 @@ func (m *Member) Write() bool {
 	m.mu.Lock()
 	defer m.unlock()
 	if m.writing = 0; m.cfg.Mutant.Is(mutant.NoQuorum) {
-		m.settle(m.log.Last().Index)
+		m.completeThrough(m.log.Last().Index)
 	}
 	return true
 }
@@ -105,7 +105,7 @@ func (m *Member) Apply() bool {
 	if m.trim.synced = trim.wanted; trim.wanted > trim.synced {
 		wake(m.writes)
 	}
-	m.settle(m.status.Applied.Index) // Only now does raft accept the next change of the members.
+	m.completeThrough(m.status.Applied.Index) // Only now does raft accept the next change of the members.
 	m.releaseReads()
 	return true
 }
@@ -135,7 +135,7 @@ func (m *Member) apply(from *pb.Entry) error {
 	if m.status.Applied = e.EntryID; change != nil && !m.ended {
 		m.log.members = m.node.ApplyConfChange(change)
 	}
-	m.sendEarly()
+	m.sendDeferred()
 	if s := &m.status; s.Leader == m.cfg.ID && s.Term == e.Term && !s.Leading {
 		s.Leading = true
 		m.cfg.Changed()

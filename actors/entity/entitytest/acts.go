@@ -26,8 +26,8 @@ func Say(text string) *Act { return &Act{What: &Act_Say{text}} }
 // Note emits a change about a Said and replies its seq.
 func Note(seq uint64) *Act { return &Act{What: &Act_Note{seq}} }
 
-// Pulse signals.
-func Pulse(text string) *Act { return &Act{What: &Act_Pulse{text}} }
+// Signal signals.
+func Signal(text string) *Act { return &Act{What: &Act_Pulse{text}} }
 
 // Revise rewrites a Said.
 func Revise(seq uint64, text string) *Act {

@@ -51,7 +51,7 @@ func init() {
 // Feature returns the feature, whose logs everybody reads but for whom a Grant
 // says less.
 func Feature() entity.Feature {
-	rules := entity.KindRules{ReadScope: reach, Author: author, Name: name, Audience: audience.Of}
+	rules := entity.KindRules{ReadScope: readScope, Author: author, Name: name, Audience: audience.Of}
 	people := rules
 	people.Number = entity.SubjectNumber
 	rules.Channel = "counter:"
@@ -93,7 +93,7 @@ func grantOf(v entity.Viewer, c entity.Caller) *Grant {
 	return g
 }
 
-func reach(v *entity.View, viewer entity.Caller) entity.ReadScope {
+func readScope(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	g := grantOf(v, viewer)
 	if g == nil {
 		return entity.FullScope

@@ -32,7 +32,7 @@ const (
 func NewDisk() *Disk { return &Disk{FS: vfs.NewCrashableMem()} }
 
 // Open opens or creates the store on a disk.
-func (w *World) Open(d *Disk) (*storage.DB, error) {
+func (w *Sim) Open(d *Disk) (*storage.DB, error) {
 	var seed [32]byte
 	binary.BigEndian.PutUint64(seed[:], w.Rand.Uint64())
 	return storage.Open(storage.Config{

@@ -13,45 +13,45 @@ var faults = []struct {
 	weight int
 	do     func(*Node) bool
 }{
-	{"power cuts", 3, func(n *Node) bool { n.Cut(n.downtime()); return true }},
-	{"power cuts", 2, func(n *Node) bool { n.doomed = true; return true }},
-	{"power cuts of all", 1, func(n *Node) bool { n.BlackOut(); return true }},
-	{"partitions", 4, func(n *Node) bool { return n.part(true, true) }},
-	{"one-way partitions", 1, func(n *Node) bool { return n.part(true, false) }},
-	{"one-way partitions", 1, func(n *Node) bool { return n.part(false, true) }},
+	{"power cuts", 3, func(n *Node) bool { n.CutPower(n.downtime()); return true }},
+	{"power cuts", 2, func(n *Node) bool { n.crashOnSync = true; return true }},
+	{"power cuts of all", 1, func(n *Node) bool { n.CutAllPower(); return true }},
+	{"partitions", 4, func(n *Node) bool { return n.partition(true, true) }},
+	{"one-way partitions", 1, func(n *Node) bool { return n.partition(true, false) }},
+	{"one-way partitions", 1, func(n *Node) bool { return n.partition(false, true) }},
 	{"broken links", 1, (*Node).breakLink},
 	{"bad networks", 3, func(n *Node) bool { n.network.bad = n.now + n.duration(); return true }},
 	{"slow disks", 2, func(n *Node) bool { n.slow = n.now + n.duration(); return true }},
 	{"frozen nodes", 2, func(n *Node) bool { n.frozen = n.now + n.duration(); return true }},
 	{"trims", 3, (*Node).trimAll},
-	{"hand-overs", 3, func(n *Node) bool { defer n.Stir(); return n.Member.TransferLeadership() }},
-	{"joins and removals", 3, (*Node).reshape},
-	{"lost disks", 2, (*Node).ambush},
+	{"hand-overs", 3, func(n *Node) bool { defer n.Wake(); return n.Member.TransferLeadership() }},
+	{"joins and removals", 3, (*Node).changeMembers},
+	{"lost disks", 2, (*Node).loseDiskAtWorstTime},
 }
 
-// Storm begins faults, which go on until Calm.
-func (w *World) Storm() {
-	w.stormy = true
-	w.After(w.Within(time.Second), w.strike)
-	w.After(0, w.govern)
+// StartFaults begins faults, which go on until Calm.
+func (w *Sim) StartFaults() {
+	w.faultsActive = true
+	w.After(w.RandDuration(time.Second), w.injectFault)
+	w.After(0, w.manageMembers)
 }
 
-// Calm begins no more faults.
-func (w *World) Calm() {
-	w.stormy = false
+// StopFaults begins no more faults.
+func (w *Sim) StopFaults() {
+	w.faultsActive = false
 	for _, n := range w.Nodes() {
-		n.doomed = false
+		n.crashOnSync = false
 	}
 }
 
-// Stormy reports whether faults are going on.
-func (w *World) Stormy() bool { return w.stormy }
+// FaultsActive reports whether faults are going on.
+func (w *Sim) FaultsActive() bool { return w.faultsActive }
 
-func (w *World) strike() {
-	if !w.stormy {
+func (w *Sim) injectFault() {
+	if !w.faultsActive {
 		return
 	}
-	w.After(w.Within(1200*time.Millisecond), w.strike)
+	w.After(w.RandDuration(1200*time.Millisecond), w.injectFault)
 	n := w.Leader()
 	if all := w.Nodes(); len(all) == 0 {
 		return
@@ -67,36 +67,36 @@ func (w *World) strike() {
 		draw -= faults[i].weight
 	}
 	if faults[i].do(n) {
-		w.Note("%s: node %d", faults[i].name, n.ID)
+		w.Tracef("%s: node %d", faults[i].name, n.ID)
 		w.Counts[faults[i].name]++
 		w.Counts["faults"]++
 	}
 }
 
-func (w *World) duration() time.Duration { return w.Within(3 * time.Second) }
+func (w *Sim) duration() time.Duration { return w.RandDuration(3 * time.Second) }
 
-func (w *World) downtime() time.Duration {
+func (w *Sim) downtime() time.Duration {
 	if w.OneIn(3) {
 		return w.Latency()
 	}
 	return w.duration()
 }
 
-// BlackOut cuts the power of all nodes for a moment.
-func (w *World) BlackOut() {
+// CutAllPower cuts the power of all nodes for a moment.
+func (w *Sim) CutAllPower() {
 	for _, n := range w.Nodes() {
-		n.Cut(w.Within(time.Second))
+		n.CutPower(w.RandDuration(time.Second))
 	}
 }
 
-// part separates a node, and perhaps some with it, from the others.
-func (n *Node) part(out, in bool) bool {
+// partition separates a node, and perhaps some with it, from the others.
+func (n *Node) partition(out, in bool) bool {
 	d, side := n.duration(), []uint64{n.ID}
 	if n.OneIn(3) {
 		side = append(side, n.anyID())
 	}
 	for _, id := range side {
-		for _, other := range n.seats {
+		for _, other := range n.servers {
 			if out && !slices.Contains(side, other.id) {
 				n.block(id, other.id, d)
 			}
@@ -108,7 +108,7 @@ func (n *Node) part(out, in bool) bool {
 	return true
 }
 
-func (w *World) anyID() uint64 {
+func (w *Sim) anyID() uint64 {
 	all := w.history.members.all()
 	return all[w.Rand.IntN(len(all))]
 }
@@ -124,14 +124,14 @@ func (n *Node) breakLink() bool {
 func (n *Node) trimAll() bool {
 	for _, other := range n.Nodes() {
 		other.Member.Trim(other.applied - n.Rand.Uint64N(min(other.applied, 4)))
-		other.Stir()
+		other.Wake()
 	}
 	return true
 }
 
-// ambush takes a follower's disk at the worst moment: only it and the leader have the last entries, and the leader's power fails.
-func (n *Node) ambush() bool {
-	leader, w := n.Leader(), n.World
+// loseDiskAtWorstTime takes a follower's disk at the worst moment: only it and the leader have the last entries, and the leader's power fails.
+func (n *Node) loseDiskAtWorstTime() bool {
+	leader, w := n.Leader(), n.Sim
 	if leader == nil || leader == n || !w.canSpare(n) {
 		return false
 	}
@@ -139,28 +139,28 @@ func (n *Node) ambush() bool {
 	late := n.anyID()
 	w.block(leader.ID, late, lag)
 	w.After(lag, func() {
-		if !w.stormy || !n.Runs() || !w.canSpare(n) {
+		if !w.faultsActive || !n.Running() || !w.canSpare(n) {
 			return
 		}
-		if w.loseDisk(n); leader.Runs() && w.OneIn(2) {
-			leader.Cut(w.duration())
+		if w.loseDisk(n); leader.Running() && w.OneIn(2) {
+			leader.CutPower(w.duration())
 		}
 	})
 	return true
 }
 
 // canSpare reports whether the others can go on without a node, whoever they think the members are.
-func (w *World) canSpare(n *Node) bool {
+func (w *Sim) canSpare(n *Node) bool {
 	members := w.history.members
 	return len(members.Voters) >= 3 && w.changeIsOver() && !slices.ContainsFunc(members.all(), func(id uint64) bool {
 		other := w.Node(id)
-		return other == nil || other != n && (other.applied < w.history.changed || other.seat.rows.syncing)
+		return other == nil || other != n && (other.applied < w.history.changed || other.server.rows.syncing)
 	})
 }
 
-func (w *World) loseDisk(n *Node) {
-	w.Note("node %d loses its disk", n.ID)
-	s := n.seat
+func (w *Sim) loseDisk(n *Node) {
+	w.Tracef("node %d loses its disk", n.ID)
+	s := n.server
 	if n.end(); !w.EmptyReturns {
 		s.retired = true
 		return
@@ -175,12 +175,12 @@ type change struct {
 	over bool   // it is known to be applied or refused
 }
 
-func (w *World) changeIsOver() bool {
+func (w *Sim) changeIsOver() bool {
 	return w.change.term == 0 || w.change.over || w.Last().Term > w.change.term
 }
 
-// reshape adds or removes a member.
-func (n *Node) reshape() bool {
+// changeMembers adds or removes a member.
+func (n *Node) changeMembers() bool {
 	members := n.history.members
 	if slices.ContainsFunc(members.all(), n.isRetired) {
 		return false
@@ -191,21 +191,21 @@ func (n *Node) reshape() bool {
 	return n.assign(n.ID, raft.Removed)
 }
 
-func (w *World) isRetired(id uint64) bool { return w.seats[id-1].retired }
+func (w *Sim) isRetired(id uint64) bool { return w.servers[id-1].retired }
 
-func (w *World) join() bool {
-	if !w.assign(uint64(len(w.seats)+1), raft.Learner) {
+func (w *Sim) join() bool {
+	if !w.assign(uint64(len(w.servers)+1), raft.Learner) {
 		return false
 	}
-	w.newSeat(nil).retired = true // Until it is a member.
+	w.newServer(nil).retired = true // Until it is a member.
 	return true
 }
 
-// govern does what the operator and the leader do about the members, again and again.
-func (w *World) govern() {
-	w.After(100*time.Millisecond, w.govern)
+// manageMembers does what the operator and the leader do about the members, again and again.
+func (w *Sim) manageMembers() {
+	w.After(100*time.Millisecond, w.manageMembers)
 	members := w.history.members
-	for _, s := range w.seats {
+	for _, s := range w.servers {
 		switch is := slices.Contains(members.all(), s.id); {
 		case is && s.rows == nil:
 			s.retired, s.rows, s.needs = false, NewDisk(), w.history.changed
@@ -219,7 +219,7 @@ func (w *World) govern() {
 	switch {
 	case lost >= 0:
 		w.assign(members.all()[lost], raft.Removed)
-	case !w.stormy:
+	case !w.faultsActive:
 	case len(members.Learners) > 0 && w.Node(members.Learners[0]) != nil && w.OneIn(5):
 		w.assign(members.Learners[0], raft.Voter)
 	case len(members.all()) < 3 && w.OneIn(5):
@@ -228,7 +228,7 @@ func (w *World) govern() {
 }
 
 // assign asks the leader to give another member a role, and reports whether it has.
-func (w *World) assign(id uint64, role raft.Role) bool {
+func (w *Sim) assign(id uint64, role raft.Role) bool {
 	leader := w.Leader()
 	if leader == nil || leader.ID == id || leader.frozen > w.now {
 		return false
@@ -247,13 +247,13 @@ func (w *World) assign(id uint64, role raft.Role) bool {
 	case raft.Learner:
 		next.Learners = append(next.Learners, id)
 	}
-	w.Note("node %d proposes the members %+v", leader.ID, next)
+	w.Tracef("node %d proposes the members %+v", leader.ID, next)
 	w.change = change{term: term}
 	leader.Member.ProposeRoleChange(term, id, role, w.app.Encode(next), func(err error) {
 		if w.change.term == term && err != raft.ErrLost {
 			w.change.over = true
 		}
 	})
-	leader.Stir()
+	leader.Wake()
 	return true
 }

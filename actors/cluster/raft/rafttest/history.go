@@ -25,7 +25,7 @@ func newHistory(members Members) history {
 }
 
 // Last returns the last entry that any member has applied.
-func (w *World) Last() raft.EntryID { return w.history.entries[len(w.history.entries)-1].EntryID }
+func (w *Sim) Last() raft.EntryID { return w.history.entries[len(w.history.entries)-1].EntryID }
 
 func (n *Node) noteApplied(e raft.Entry) {
 	h := &n.history
@@ -34,7 +34,7 @@ func (n *Node) noteApplied(e raft.Entry) {
 		return
 	}
 	if n.applied++; e.Index > n.Last().Index {
-		n.Note("node %d is the first to apply %v, of %d bytes", n.ID, e.EntryID, len(e.Data))
+		n.Tracef("node %d is the first to apply %v, of %d bytes", n.ID, e.EntryID, len(e.Data))
 		n.Counts["entries"]++
 		h.entries = append(h.entries, raft.Entry{EntryID: e.EntryID, Data: e.Data})
 	}
@@ -51,7 +51,7 @@ func (n *Node) noteMembers(index uint64) error {
 	}
 	_, members, err := n.app.Read(n.DB)
 	if !slices.Equal(members.Voters, h.members.Voters) || !slices.Equal(members.Learners, h.members.Learners) {
-		n.Note("the members are %+v", members)
+		n.Tracef("the members are %+v", members)
 		n.Counts["changes of the members"]++
 		h.members, h.changed = members, index
 	}
@@ -64,7 +64,7 @@ func (n *Node) noteStatus(s raft.Status) {
 	}
 	switch known := n.history.leaders[s.Term]; known {
 	case 0:
-		n.Note("node %d leads in term %d", s.Leader, s.Term)
+		n.Tracef("node %d leads in term %d", s.Leader, s.Term)
 		n.Counts["leaders"]++
 		n.history.leaders[s.Term] = s.Leader
 	case s.Leader:
@@ -82,7 +82,7 @@ func (n *Node) noteSent(m *raft.Message) {
 	if kind != pb.MsgVoteResp && kind != pb.MsgAppResp || m.GetReject() || kind == pb.MsgAppResp && m.GetIndex() == 0 {
 		return
 	}
-	if n.seat.promised = max(n.seat.promised, m.GetTerm()); m.GetTerm() < n.promisedBefore {
+	if n.server.promised = max(n.server.promised, m.GetTerm()); m.GetTerm() < n.promisedBefore {
 		n.Fail("node %d answers in term %d, and was in term %d before it restarted", n.ID, m.GetTerm(), n.promisedBefore)
 	}
 	if kind != pb.MsgVoteResp {
@@ -92,15 +92,15 @@ func (n *Node) noteSent(m *raft.Message) {
 	if earlier := n.history.votes[vote]; earlier != 0 && earlier != m.GetTo() {
 		n.Fail("node %d votes for %d and for %d in term %d", n.ID, earlier, m.GetTo(), m.GetTerm())
 	}
-	if n.history.votes[vote] = m.GetTo(); n.stormy && n.OneIn(10) {
+	if n.history.votes[vote] = m.GetTo(); n.faultsActive && n.OneIn(10) {
 		n.Counts["faults"]++
-		n.After(0, func() { n.Cut(n.Latency()) })
+		n.After(0, func() { n.CutPower(n.Latency()) })
 	}
 }
 
 // Settle waits until the App is done and all members have applied everything, and compares their stores.
-func (w *World) Settle(what string, done func() bool) {
-	if !w.Await(what, done) || !w.Await("all members have everything", w.level) {
+func (w *Sim) Settle(what string, done func() bool) {
+	if !w.Await(what, done) || !w.Await("all members have everything", w.converged) {
 		return
 	}
 	leader := w.Leader()
@@ -117,7 +117,7 @@ func (w *World) Settle(what string, done func() bool) {
 	}
 }
 
-func (w *World) level() bool {
+func (w *Sim) converged() bool {
 	leader := w.Leader()
 	return leader != nil && leader.log.Last() == w.Last() && !slices.ContainsFunc(w.history.members.all(), func(id uint64) bool {
 		n := w.Node(id)

@@ -17,12 +17,12 @@ type network struct {
 }
 
 // Reaches reports whether what one member sends gets to another.
-func (w *World) Reaches(from, to uint64) bool { return w.network.blocked[[2]uint64{from, to}] <= w.now }
+func (w *Sim) Reaches(from, to uint64) bool { return w.network.blocked[[2]uint64{from, to}] <= w.now }
 
 // Latency returns how long something is on its way: as between the zones of one region.
-func (w *World) Latency() time.Duration { return 200*time.Microsecond + w.Within(time.Millisecond) }
+func (w *Sim) Latency() time.Duration { return 200*time.Microsecond + w.RandDuration(time.Millisecond) }
 
-func (w *World) block(from, to uint64, d time.Duration) {
+func (w *Sim) block(from, to uint64, d time.Duration) {
 	if w.network.blocked == nil {
 		w.network.blocked = map[[2]uint64]time.Duration{}
 	}
@@ -59,14 +59,14 @@ func (n *Node) send(m *raft.Message) {
 }
 
 // lateness is mostly enough to be overtaken, and sometimes enough for an election or a restart.
-func (w *World) lateness() time.Duration {
+func (w *Sim) lateness() time.Duration {
 	if w.OneIn(3) {
-		return w.Within(3 * time.Second)
+		return w.RandDuration(3 * time.Second)
 	}
-	return w.Within(50 * time.Millisecond)
+	return w.RandDuration(50 * time.Millisecond)
 }
 
-func (w *World) deliver(m *raft.Message, after time.Duration) {
+func (w *Sim) deliver(m *raft.Message, after time.Duration) {
 	m = proto.CloneOf(m)
 	w.After(after, func() {
 		if to := w.Node(m.GetTo()); to != nil {
@@ -80,5 +80,5 @@ func (n *Node) receive(m *raft.Message) {
 		n.offered = raft.EntryID{Index: begin.GetIndex(), Term: begin.GetTerm()}
 	}
 	n.Member.Step(m)
-	n.Stir()
+	n.Wake()
 }

@@ -9,8 +9,8 @@ import (
 	"kith/storage"
 )
 
-// A seat is what lasts of a member from one start to the next.
-type seat struct {
+// A server is what lasts of a member from one start to the next.
+type server struct {
 	id        uint64
 	rows, log *Disk
 	node      *Node  // nil: it is off
@@ -21,7 +21,7 @@ type seat struct {
 
 // A Node is a member from one start to its end.
 type Node struct {
-	*World
+	*Sim
 	ID     uint64
 	DB     *storage.DB
 	Member *raft.Member
@@ -30,7 +30,7 @@ type Node struct {
 	Changed func() // is called soon after raft.Config.Changed
 	Ended   func() // is called when the node has ended
 
-	seat            *seat
+	server          *server
 	logStore        *storage.DB
 	log             *raft.Log
 	machine         raft.StateMachine
@@ -42,23 +42,23 @@ type Node struct {
 	ended           bool
 
 	slow, frozen time.Duration // until when its disk is slow, and nothing of it runs
-	doomed       bool          // its power fails in its next fsync
+	crashOnSync  bool          // its power fails in its next fsync
 }
 
 var errEnded = errors.New("the node has ended")
 
-func (w *World) newSeat(rows *Disk) *seat {
-	s := &seat{id: uint64(len(w.seats) + 1), rows: rows, log: NewDisk()}
-	w.seats = append(w.seats, s)
+func (w *Sim) newServer(rows *Disk) *server {
+	s := &server{id: uint64(len(w.servers) + 1), rows: rows, log: NewDisk()}
+	w.servers = append(w.servers, s)
 	return s
 }
 
 // Node returns a member that runs, or nil.
-func (w *World) Node(id uint64) *Node { return w.seats[id-1].node }
+func (w *Sim) Node(id uint64) *Node { return w.servers[id-1].node }
 
 // Nodes returns all that run.
-func (w *World) Nodes() (all []*Node) {
-	for _, s := range w.seats {
+func (w *Sim) Nodes() (all []*Node) {
+	for _, s := range w.servers {
 		if s.node != nil {
 			all = append(all, s.node)
 		}
@@ -67,7 +67,7 @@ func (w *World) Nodes() (all []*Node) {
 }
 
 // Leader returns the node that leads in the highest term, or nil.
-func (w *World) Leader() (leader *Node) {
+func (w *Sim) Leader() (leader *Node) {
 	term := uint64(0)
 	for _, n := range w.Nodes() {
 		if s := n.Member.Status(); s.Leading && s.Term > term {
@@ -78,9 +78,9 @@ func (w *World) Leader() (leader *Node) {
 }
 
 // SwitchOn starts a member whose power was cut, earlier than planned.
-func (w *World) SwitchOn(id uint64) { w.start(w.seats[id-1]) }
+func (w *Sim) SwitchOn(id uint64) { w.start(w.servers[id-1]) }
 
-func (w *World) start(s *seat) {
+func (w *Sim) start(s *server) {
 	if s.retired || s.node != nil {
 		return
 	}
@@ -88,36 +88,36 @@ func (w *World) start(s *seat) {
 		w.After(100*time.Millisecond, func() { w.start(s) })
 		return
 	}
-	n := &Node{World: w, ID: s.id, seat: s, promisedBefore: s.promised}
+	n := &Node{Sim: w, ID: s.id, server: s, promisedBefore: s.promised}
 	if err := n.open(); err != nil {
 		w.Fail("node %d does not start: %w", s.id, err)
 		return
 	}
 	s.node = n
 	n.writer, n.applier = n.Go(n.write), n.Go(n.apply)
-	n.After(w.Within(raft.TickEvery), n.tick)
+	n.After(w.RandDuration(raft.TickEvery), n.tick)
 }
 
 // fetch replaces the rows of a seat by the leader's, or by any node's while none leads, if that has enough of them.
-func (w *World) fetch(s *seat) bool {
+func (w *Sim) fetch(s *server) bool {
 	from := w.Leader()
 	if all := w.Nodes(); from == nil && len(all) > 0 {
 		from = all[w.Rand.IntN(len(all))]
 	}
-	if from == nil || from.applied < s.needs || from.seat.rows.syncing || !w.Reaches(from.ID, s.id) || !w.Check(from.DB.Sync()) {
+	if from == nil || from.applied < s.needs || from.server.rows.syncing || !w.Reaches(from.ID, s.id) || !w.Check(from.DB.Sync()) {
 		return false
 	}
-	w.Note("node %d gets a copy from node %d", s.id, from.ID)
+	w.Tracef("node %d gets a copy from node %d", s.id, from.ID)
 	w.Counts["copies"]++
-	s.rows, s.needs = from.seat.rows.clone(), 0
+	s.rows, s.needs = from.server.rows.clone(), 0
 	return true
 }
 
 func (n *Node) open() (err error) {
-	if n.DB, err = n.Open(n.seat.rows); err != nil {
+	if n.DB, err = n.Open(n.server.rows); err != nil {
 		return err
 	}
-	if n.logStore, err = n.Open(n.seat.log); err != nil {
+	if n.logStore, err = n.Open(n.server.log); err != nil {
 		return err
 	}
 	if n.log, err = raft.OpenLog(n.logStore); err != nil {
@@ -127,27 +127,27 @@ func (n *Node) open() (err error) {
 	if err != nil {
 		return err
 	}
-	n.Note("node %d starts at %v, with a log from %v to %v", n.ID, applied, n.log.LastTrimmed(), n.log.Last())
+	n.Tracef("node %d starts at %v, with a log from %v to %v", n.ID, applied, n.log.LastTrimmed(), n.log.Last())
 	n.applied = applied.Index
 	if n.machine, err = n.app.Start(n); err != nil {
 		return err
 	}
 	n.Member, err = raft.Start(raft.Config{
-		ID: n.ID, Log: n.log, Machine: watched{n}, Applied: applied, Voters: members.Voters, Learners: members.Learners, Mutant: mutant.Activate(n.Mutant),
+		ID: n.ID, Log: n.log, Machine: checkedMachine{n}, Applied: applied, Voters: members.Voters, Learners: members.Learners, Mutant: mutant.Activate(n.Mutant),
 		Send: n.send, Changed: func() { n.After(0, n.changed) }, Fail: func(err error) { n.After(0, func() { n.failed(err) }) },
 	})
 	return err
 }
 
 // Disk returns the one with the node's rows.
-func (n *Node) Disk() *Disk { return n.seat.rows }
+func (n *Node) Disk() *Disk { return n.server.rows }
 
-// Runs reports whether the node has not ended.
-func (n *Node) Runs() bool { return !n.ended }
+// Running reports whether the node has not ended.
+func (n *Node) Running() bool { return !n.ended }
 
 // After runs f later, unless the node has ended by then.
 func (n *Node) After(d time.Duration, f func()) {
-	n.World.After(d, func() {
+	n.Sim.After(d, func() {
 		switch {
 		case n.ended:
 		case n.frozen > n.now:
@@ -158,32 +158,32 @@ func (n *Node) After(d time.Duration, f func()) {
 	})
 }
 
-// Moment returns how long a goroutine waits for its turn. In a storm that is sometimes long.
-func (w *World) Moment() time.Duration {
-	if w.stormy && w.OneIn(50) {
-		return w.Within(50 * time.Millisecond)
+// SchedulingDelay returns how long a goroutine waits for its turn. In a storm that is sometimes long.
+func (w *Sim) SchedulingDelay() time.Duration {
+	if w.faultsActive && w.OneIn(50) {
+		return w.RandDuration(50 * time.Millisecond)
 	}
-	return w.Within(100 * time.Microsecond)
+	return w.RandDuration(100 * time.Microsecond)
 }
 
-// Stir has the member look for work. It must be called after each call of the Member that may have made some.
-func (n *Node) Stir() {
+// Wake has the member look for work. It must be called after each call of the Member that may have made some.
+func (n *Node) Wake() {
 	n.writer.Wake()
 	n.applier.Wake()
 }
 
 func (n *Node) tick() {
 	n.Member.Tick()
-	n.Stir()
+	n.Wake()
 	n.After(raft.TickEvery, n.tick)
 }
 
 func (n *Node) write(t *Task) {
 	for t.Wait() {
-		n.seat.log.atSync = func() { n.sync(t) }
+		n.server.log.atSync = func() { n.sync(t) }
 		worked := n.Member.Write()
-		if n.seat.log.atSync = nil; worked {
-			n.Stir()
+		if n.server.log.atSync = nil; worked {
+			n.Wake()
 		}
 	}
 }
@@ -191,31 +191,31 @@ func (n *Node) write(t *Task) {
 func (n *Node) apply(t *Task) {
 	for t.Wait() {
 		if n.Member.Apply() {
-			n.Stir()
+			n.Wake()
 		}
 	}
 }
 
 // sync lets the time of an fsync pass.
 func (n *Node) sync(t *Task) {
-	takes := time.Millisecond + n.Within(2*time.Millisecond)
+	takes := time.Millisecond + n.RandDuration(2*time.Millisecond)
 	if n.slow > n.now {
-		takes += n.Within(2 * (n.slow - n.now))
+		takes += n.RandDuration(2 * (n.slow - n.now))
 	}
-	if n.doomed {
-		n.After(takes/2, func() { n.Cut(n.downtime()) })
+	if n.crashOnSync {
+		n.After(takes/2, func() { n.CutPower(n.downtime()) })
 	}
 	t.Sleep(takes)
 }
 
-// watched is the machine of a node, as its member sees it.
-type watched struct{ n *Node }
+// checkedMachine is the machine of a node, as its member sees it.
+type checkedMachine struct{ n *Node }
 
 // Apply implements raft.StateMachine.
-func (m watched) Apply(e raft.Entry) error {
+func (m checkedMachine) Apply(e raft.Entry) error {
 	n := m.n
-	if n.stormy && n.OneIn(8) {
-		n.applier.Sleep(n.Moment())
+	if n.faultsActive && n.OneIn(8) {
+		n.applier.Sleep(n.SchedulingDelay())
 	}
 	if n.ended {
 		return errEnded
@@ -230,8 +230,8 @@ func (m watched) Apply(e raft.Entry) error {
 }
 
 // Sync implements raft.StateMachine.
-func (m watched) Sync() error {
-	rows := m.n.seat.rows
+func (m checkedMachine) Sync() error {
+	rows := m.n.server.rows
 	rows.atSync = func() { m.n.sync(m.n.applier) }
 	defer func() { rows.atSync = nil }()
 	return m.n.machine.Sync()
@@ -250,32 +250,32 @@ func (n *Node) failed(err error) {
 		if term, err := n.log.Term(n.offered.Index); err == nil && term == n.offered.Term {
 			n.Fail("node %d asks for a copy of the store, although its log has the entry %v", n.ID, n.offered)
 		}
-		n.seat.needs = max(n.applied+1, n.log.LastTrimmed().Index)
-		n.Cut(n.Within(100 * time.Millisecond))
+		n.server.needs = max(n.applied+1, n.log.LastTrimmed().Index)
+		n.CutPower(n.RandDuration(100 * time.Millisecond))
 	case errors.Is(err, raft.ErrRolledBack) && n.EmptyReturns: // It has noticed, this time.
-		n.Cut(time.Second)
+		n.CutPower(time.Second)
 	default:
 		n.Fail("node %d has failed: %w", n.ID, err)
 	}
 }
 
-// Cut cuts the power of a node for some time. A Task must not call it.
-func (n *Node) Cut(off time.Duration) {
-	s := n.seat
-	if n.Note("node %d is off for %v", n.ID, off); s.rows.syncing || s.log.syncing {
+// CutPower cuts the power of a node for some time. A Task must not call it.
+func (n *Node) CutPower(off time.Duration) {
+	s := n.server
+	if n.Tracef("node %d is off for %v", n.ID, off); s.rows.syncing || s.log.syncing {
 		n.Counts["power cuts inside an fsync"]++
 	}
 	rows, rowsErr := s.rows.cut(n.DB, n.Rand)
 	log, logErr := s.log.cut(n.logStore, n.Rand)
 	if n.end(); n.Check(errors.Join(rowsErr, logErr)) {
 		s.rows, s.log = rows, log
-		n.World.After(off, func() { n.start(s) })
+		n.Sim.After(off, func() { n.start(s) })
 	}
 }
 
 // end ends a node without anybody hearing of it.
 func (n *Node) end() {
-	n.ended, n.seat.node = true, nil
+	n.ended, n.server.node = true, nil
 	n.Member.Stop()
 	for _, t := range n.tasks {
 		t.run()

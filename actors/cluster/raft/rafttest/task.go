@@ -60,6 +60,6 @@ func (t *Task) Wait() bool {
 func (t *Task) Wake() {
 	if t.woken = true; t.idle {
 		t.idle = false
-		t.node.After(t.node.Moment(), t.run)
+		t.node.After(t.node.SchedulingDelay(), t.run)
 	}
 }

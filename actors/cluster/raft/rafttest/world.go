@@ -53,8 +53,8 @@ type Options struct {
 	EmptyReturns bool
 }
 
-// A World is a group in virtual time.
-type World struct {
+// A Sim is a group in virtual time.
+type Sim struct {
 	Options
 	Rand *rand.Rand
 
@@ -64,37 +64,37 @@ type World struct {
 	serial uint64
 	digest hash.Hash64
 
-	seats   []*seat // the one with id 1 first
-	first   *Disk   // the rows with which the group was founded
-	network network
-	history history
-	change  change
-	stormy  bool
+	servers      []*server // the one with id 1 first
+	first        *Disk     // the rows with which the group was founded
+	network      network
+	history      history
+	change       change
+	faultsActive bool
 
 	failure  error // the first one; what happens after it does not count
 	panicked bool
 }
 
 // New returns a World without members. t must not be parallel: etcd's Raft draws its timeouts from crypto/rand.
-func New(t *testing.T, o Options) *World {
+func New(t *testing.T, o Options) *Sim {
 	cryptotest.SetGlobalRandom(t, o.Seed)
 	if o.Counts == nil {
 		o.Counts = Counts{}
 	}
-	return &World{Options: o, Rand: rand.New(rand.NewPCG(o.Seed, 1)), digest: fnv.New64a()}
+	return &Sim{Options: o, Rand: rand.New(rand.NewPCG(o.Seed, 1)), digest: fnv.New64a()}
 }
 
 // Run calls story, ends all nodes, and returns the first failure.
-func (w *World) Run(story func()) error {
+func (w *Sim) Run(scenario func()) error {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // A second core would only be woken for each turn of a Task.
-	w.guard(story)
+	w.guard(scenario)
 	if !w.panicked { // Otherwise a lock may be held.
 		w.guard(w.switchOff)
 	}
 	return w.failure
 }
 
-func (w *World) guard(f func()) {
+func (w *Sim) guard(f func()) {
 	defer func() {
 		if p := recover(); p != nil {
 			w.panicked = true
@@ -104,8 +104,8 @@ func (w *World) guard(f func()) {
 	f()
 }
 
-func (w *World) switchOff() {
-	for _, s := range w.seats {
+func (w *Sim) switchOff() {
+	for _, s := range w.servers {
 		if s.retired = true; s.node != nil {
 			s.node.end()
 		}
@@ -113,9 +113,9 @@ func (w *World) switchOff() {
 }
 
 // Found ends the group if there is one, and begins another one with the rows on a disk.
-func (w *World) Found(app App, rows *Disk) {
+func (w *Sim) Found(app App, rows *Disk) {
 	w.switchOff()
-	w.app, w.events, w.seats, w.first, w.network, w.change = app, nil, nil, rows, network{}, change{}
+	w.app, w.events, w.servers, w.first, w.network, w.change = app, nil, nil, rows, network{}, change{}
 	voters := w.Voters
 	if voters == 0 {
 		voters = []int{3, 3, 3, 4, 5}[w.Rand.IntN(5)]
@@ -130,19 +130,19 @@ func (w *World) Found(app App, rows *Disk) {
 		err = errors.Join(app.Found(db, members), db.Close())
 	}
 	for i := 0; i < voters && w.Check(err); i++ {
-		w.start(w.newSeat(rows.clone()))
+		w.start(w.newServer(rows.clone()))
 	}
 }
 
 // Fail records a failure, which ends the run.
-func (w *World) Fail(format string, args ...any) {
+func (w *Sim) Fail(format string, args ...any) {
 	if w.failure == nil {
 		w.failure = fmt.Errorf("at %v: %w", w.now, fmt.Errorf(format, args...))
 	}
 }
 
 // Check fails if there is an error, and reports whether there is none.
-func (w *World) Check(err error) bool {
+func (w *Sim) Check(err error) bool {
 	if err != nil {
 		w.Fail("%w", err)
 	}
@@ -150,10 +150,10 @@ func (w *World) Check(err error) bool {
 }
 
 // Err returns the first failure.
-func (w *World) Err() error { return w.failure }
+func (w *Sim) Err() error { return w.failure }
 
-// Note adds a line to the trace.
-func (w *World) Note(format string, args ...any) {
+// Tracef adds a line to the trace.
+func (w *Sim) Tracef(format string, args ...any) {
 	line := fmt.Sprintf("%12v ", w.now) + fmt.Sprintf(format, args...)
 	if _, _ = w.digest.Write([]byte(line)); w.Trace != nil { // A hash never fails.
 		w.Trace("%s", line)
@@ -161,40 +161,40 @@ func (w *World) Note(format string, args ...any) {
 }
 
 // Digest returns a hash of the trace.
-func (w *World) Digest() uint64 { return w.digest.Sum64() }
+func (w *Sim) Digest() uint64 { return w.digest.Sum64() }
 
 // Now returns the time since the beginning.
-func (w *World) Now() time.Duration { return w.now }
+func (w *Sim) Now() time.Duration { return w.now }
 
-// Within returns a random time below one.
-func (w *World) Within(most time.Duration) time.Duration {
+// RandDuration returns a random time below one.
+func (w *Sim) RandDuration(most time.Duration) time.Duration {
 	return time.Duration(w.Rand.Int64N(int64(most)))
 }
 
 // OneIn is true once in n times.
-func (w *World) OneIn(n int) bool { return w.Rand.IntN(n) == 0 }
+func (w *Sim) OneIn(n int) bool { return w.Rand.IntN(n) == 0 }
 
 // After runs f later. Events of the same moment run in the order of these calls.
-func (w *World) After(d time.Duration, f func()) {
+func (w *Sim) After(d time.Duration, f func()) {
 	w.serial++
 	heap.Push(&w.events, event{w.now + d, w.serial, f})
 }
 
-// Pass lets time pass.
-func (w *World) Pass(d time.Duration) {
+// Advance lets time pass.
+func (w *Sim) Advance(d time.Duration) {
 	over := false
 	w.After(d, func() { over = true })
 	w.Await("time passes", func() bool { return over })
 }
 
-// patience is how long something may take that has to happen.
-const patience = time.Minute
+// awaitTimeout is how long something may take that has to happen.
+const awaitTimeout = time.Minute
 
 // Await runs events until something is true, and reports whether all is well.
-func (w *World) Await(what string, is func() bool) bool {
-	for end := w.now + patience; w.failure == nil && !is(); {
+func (w *Sim) Await(what string, is func() bool) bool {
+	for end := w.now + awaitTimeout; w.failure == nil && !is(); {
 		if len(w.events) == 0 || w.events[0].at > end {
-			w.Fail("it has not happened within %v that %s%s", patience, what, w.describe())
+			w.Fail("it has not happened within %v that %s%s", awaitTimeout, what, w.describe())
 			break
 		}
 		e := heap.Pop(&w.events).(event)
@@ -204,7 +204,7 @@ func (w *World) Await(what string, is func() bool) bool {
 	return w.failure == nil
 }
 
-func (w *World) describe() string {
+func (w *Sim) describe() string {
 	text := fmt.Sprintf("\nmembers: %+v", w.history.members)
 	for _, n := range w.Nodes() {
 		text += fmt.Sprintf("\nnode %d: %+v, log %v to %v", n.ID, n.Member.Status(), n.log.LastTrimmed(), n.log.Last())
