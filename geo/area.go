@@ -1,10 +1,11 @@
-// Package geo says where people are, and no more exactly than Kith promises: others can know the area that
-// somebody is in, which has about a thousand residents on at least 0.44 km², or else is a whole district.
+// Package geo coarsens locations for privacy. Other users learn only an area, which has about a
+// thousand residents or more on at least 0.44 km², or else is a whole district.
 //
-// A phone turns its fixes into cells of the H3 grid (stays.go), so the server never gets a point. A fixed Map
-// turns a cell into the area that others are told (map.go). It is made from a census (census.go, grid.go).
+// A phone converts location fixes to H3 cells (stays.go), so the server never receives a point. A
+// fixed [Map] converts a cell to its public area (map.go). Maps are built from a census (census.go,
+// grid.go).
 //
-// The package has no clock and no state.
+// The package has no clock and no global state.
 package geo
 
 import (

@@ -114,8 +114,8 @@ func (s *Stays) newCell(f Fix, res int) Area {
 	return cell
 }
 
-// PrivacyZones has the places at which somebody wants to be neither shown nor met, each by the fix with which they marked it.
-// Only their phone has it.
+// PrivacyZones lists the places where a user wants to be neither shown nor encountered. Each is the
+// fix at which it was marked. The list never leaves the phone.
 type PrivacyZones []Fix
 
 // Contains reports whether a fix can be at one of the places. So a rough fix, or a rough place, reaches further.

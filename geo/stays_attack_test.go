@@ -90,8 +90,8 @@ func nights(r *rand.Rand, home Point, rough float64, remembers bool) map[Area]in
 	return news
 }
 
-// A attacker has, for each point of a grid, the chance that a first fix there gives each cell: a fine one if it is
-// exact, and a coarse one if it is rough.
+// attacker holds, for each grid point, the probability that a first fix there yields each cell: a
+// fine cell for an accurate fix, and a coarse one otherwise.
 type attacker []gridPoint
 
 type gridPoint struct {

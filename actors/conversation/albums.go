@@ -13,7 +13,7 @@ const MaxAlbumItemsPerCall = maxAlbum
 // AlbumEntries has the items of albums. Only the feature albums writes them.
 var AlbumEntries = entity.TableBy[pb.AlbumEntryKey]()
 
-// A AlbumFilter decides which items of one album a person sees, who reads its post.
+// AlbumFilter decides which items of one album are visible to a user who can read its post.
 type AlbumFilter struct {
 	reader  *Reader
 	kind    pb.Readers_Kind // as which the people who have added items judge them; 0: they see only their own

@@ -1,6 +1,9 @@
-// Package conversation has what the features of conversations share: what a conversation
-// is, its members and their roles, and which part of the log each of them may read. It has
-// no RPCs; those are in the features.
+// Package conversation holds the state and rules that all conversation features share: members,
+// roles, rights, and which part of the log each member may read. It defines no RPCs.
+//
+// Membership is in members.go, ranks.go, rights.go and direct_sides.go. Visibility is in log.go,
+// posts.go, threads.go and albums.go. Content validation is in content.go and files.go. egress.go
+// decides what may be sent to a model or a translator.
 package conversation
 
 import (

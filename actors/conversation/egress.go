@@ -13,9 +13,11 @@ import (
 // maxMentionsAsked bounds the mentioned people whom one EgressFilter asks. Further ones become "somebody".
 const maxMentionsAsked = 100
 
-// An EgressFilter decides which messages of a conversation the caller may send to another server: a model, a translator or a
-// transcriber. There is no other place where that is decided. Whoever sends asks again after each wait, so that nothing
-// leaves that was deleted or forbidden meanwhile. It remembers what each person has said.
+// EgressFilter decides which messages the caller may send to an external model, translator or
+// transcriber. It is the only place for that decision.
+//
+// It caches each author's permission. Check again with a new filter after every wait, so that a
+// message that was deleted or restricted meanwhile is not sent.
 type EgressFilter struct {
 	v      *entity.View
 	among  uint64            // the conversation whose members may be acquainted with the caller
@@ -38,10 +40,12 @@ func NewEgressFilter(v *entity.View) *EgressFilter {
 	return o
 }
 
-// Check returns an error that says why a message must stay here, if it must. The caller must be able to read it.
+// Check returns an error if a message must not leave the server. The caller must be able to read
+// the message.
 //
-// Its author must allow it, and that of its original; one who was erased allows nothing. A message may name none. A copy must: otherwise nobody can be asked,
-// and it is those who block or hide, and minors, whom copies do not name.
+// Its author must allow egress, and so must the original author of a forwarded message. An erased
+// author allows nothing. A message may be unsigned, but a forwarded copy must name its author:
+// copies omit the names of minors and of users who block or hide.
 func (o *EgressFilter) Check(e *entity.Event, sent *pb.MessageSent) error {
 	if err := o.CheckRetention(e.Seq, sent); err != nil {
 		return err
@@ -55,7 +59,8 @@ func (o *EgressFilter) Check(e *entity.Event, sent *pb.MessageSent) error {
 	return nil
 }
 
-// CheckRetention is the part of Check that holds whatever people allow: a message is not to outlive its place.
+// CheckRetention is the part of Check that no permission overrides: it rejects ephemeral and
+// protected messages.
 func (o *EgressFilter) CheckRetention(seq uint64, sent *pb.MessageSent) error {
 	switch {
 	case o.protects(seq):

@@ -13,6 +13,7 @@ import (
 // 400 cost half of query_asks at most.
 const maxQuoted = 400
 
+// quotedAuthorsFunc returns the authors whose text the assistant answer at seq may quote.
 type quotedAuthorsFunc func(v entity.Viewer, seq uint64) []*pb.QuotedAuthor
 
 // DefineQuotedAuthors says how to find those whose words the answer at a seq may repeat.

@@ -121,7 +121,7 @@ func MessageForDownload(v *entity.View, seq uint64) (me *pb.Member, message *pb.
 	return me, message, err
 }
 
-// A fileSlot is a place for a file in a content.
+// fileSlot is a field of a message's content that holds a file.
 type fileSlot struct {
 	media *pb.Media
 	in    entity.Message

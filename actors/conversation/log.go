@@ -95,8 +95,7 @@ func ownReach(v *entity.View, m *pb.Member) entity.ReadScope {
 // more; for them each event is looked up.
 const maxCachedHidden = 256
 
-// A hiddenSet has the messages that a member deleted for themselves. They are read when they
-// are first needed.
+// hiddenSet holds the messages that a member has deleted for themselves. It loads on first use.
 type hiddenSet struct {
 	view   *entity.View
 	member uint32
@@ -128,7 +127,7 @@ func (h *hiddenSet) read() {
 	}
 }
 
-// cachedAudience is what a loaded conversation keeps in memory about its current members.
+// cachedAudience is the in-memory list of a loaded conversation's current members.
 type cachedAudience struct {
 	audience *entity.Audience
 	from     uint64 // all of them may read everything from this seq on

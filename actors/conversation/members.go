@@ -70,6 +70,7 @@ func OnTribeJoin(entered func(tx *entity.Tx, users []string, by uint32) error) e
 	return entity.Define("tribes", tribeJoinHook(entered))
 }
 
+// tribeJoinHook runs after users join a tribe or one of its groups. An error rejects the join.
 type tribeJoinHook func(tx *entity.Tx, users []string, by uint32) error
 
 // ActiveMembers returns those of some users who are members, and have shown that they want to be: they have

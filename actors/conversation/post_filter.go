@@ -10,9 +10,11 @@ import (
 // filterBlockSeqs is for how many seqs a PostFilter reads the settings at once.
 const filterBlockSeqs = 256
 
-// A PostFilter says which posts or comments are hidden from the caller, by the rules of their Reader, without reading any. Use it before
-// anything is done with their words, or the time that this takes betrays them (299). Of each sort of post it judges only one.
-// What it lets through may still be revoked or deleted, so read that through the caller's Reach.
+// PostFilter reports which posts or comments are hidden from the caller, without reading their
+// content. Apply it before processing their text, or timing reveals hidden words (299). It
+// evaluates the Reader's rules once per visibilityClass.
+//
+// A post that passes may still be revoked or deleted, so read it through the caller's Reach.
 type PostFilter struct {
 	reader   *Reader
 	parent   *pb.PostStandingResponse // in a thread
@@ -21,7 +23,7 @@ type PostFilter struct {
 	hidden   map[visibilityClass]bool
 }
 
-// A visibilityClass has all by which a Reader tells two posts apart.
+// visibilityClass holds all properties of a post that affect a Reader's decision.
 type visibilityClass struct {
 	author                          uint32
 	kind                            pb.Readers_Kind
@@ -37,7 +39,7 @@ func NewPostFilter(v entity.Viewer) *PostFilter {
 	return s
 }
 
-// ClassCount returns how many sorts it has judged.
+// ClassCount returns the number of visibility classes evaluated so far.
 func (s *PostFilter) ClassCount() int { return len(s.hidden) }
 
 // Hides reports whether the message at seq is hidden, whose author has some member number.

@@ -58,7 +58,8 @@ func IsRestrictedPost(v entity.Viewer, seq uint64) bool {
 	return row.GetKind() > pb.Readers_MEMBERS
 }
 
-// IsStubbed reports whether the message at seq is never sent to anybody, so that each reader has to ask for it.
+// IsStubbed reports whether the message at seq is delivered only as a stub, so that each reader has
+// to fetch it.
 func IsStubbed(v entity.Viewer, seq uint64) bool {
 	return HasPerReaderVisibility(v) || IsRestrictedPost(v, seq)
 }

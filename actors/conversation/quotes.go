@@ -45,7 +45,7 @@ func IsPoll(c *pb.Content) bool {
 	return slices.ContainsFunc(c.GetText().GetEntities(), func(e *pb.TextEntity) bool { return e.Type == PollEntityType })
 }
 
-// PersistentText is RedactedText without the caption of a picture that may be seen only once.
+// PersistentText is PlainText without the caption of a view-once image.
 func PersistentText(c *pb.Content) string {
 	if c.GetImage().GetOnce() {
 		return ""

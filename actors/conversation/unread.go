@@ -51,7 +51,7 @@ const (
 	markMentioned mark = 2
 )
 
-// A Position is the position of a message in a log. The zero Position is the beginning.
+// Position is the position of a message in a log. The zero value is the start of the log.
 type Position struct{ Seq, Ordinal uint64 }
 
 func later(a, b Position) Position {

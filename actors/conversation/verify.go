@@ -19,7 +19,7 @@ func Check(v *entity.View, report func(sentence string)) {
 	c.hidden()
 }
 
-// A verifier is the state of one Check.
+// verifier holds the state of one call of Check.
 type verifier struct {
 	*entity.View
 	say func(sentence string)

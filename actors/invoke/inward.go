@@ -1,5 +1,5 @@
-// Package invoke makes the calls that are the gateway's own, and waits for their replies: a desk that checks a password,
-// a worker that has sent a notification. Package outbound is for those in the other direction.
+// Package invoke calls entity methods from server code and waits for their replies. For example,
+// the sign-in service uses it to record a verified password.
 package invoke
 
 import (
@@ -23,7 +23,7 @@ type Node interface {
 	Tenant(name string) (entity.Tenant, bool)
 }
 
-// A Future is a call that has begun. It gets exactly one result, which nobody has to wait for.
+// Future receives the single result of a started call. It may be abandoned.
 type Future <-chan entity.Result
 
 // Call calls a method, which may be internal, and returns its reply as Await does.

@@ -23,13 +23,13 @@ const (
 	maxSpans = 32
 )
 
-// A MatchOptions says how loosely words are compared.
+// MatchOptions controls how loosely words match.
 type MatchOptions struct {
 	Prefix bool // each word finds all that begin with it
 	Fuzzy  bool // and those that are one typo away
 }
 
-// A Query is what somebody looks for. A text must have all of them.
+// Query is a parsed search query. A text matches if it contains all of the query's phrases.
 type Query struct {
 	all   []phrase
 	text  Terms     // of the text that was looked at last

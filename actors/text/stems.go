@@ -9,7 +9,7 @@ import (
 	"github.com/blevesearch/snowballstem/russian"
 )
 
-// A StemCache has the stems that were computed for some terms.
+// StemCache caches the stems of terms.
 type StemCache struct {
 	known map[string]string
 	limit int // no other terms have a stem when so many are known; 0: any number

@@ -1,4 +1,4 @@
-// Package text cuts texts into terms, and compares them with what somebody has typed.
+// Package text tokenizes text, matches it against search queries, and extracts topics.
 package text
 
 import (
@@ -159,7 +159,7 @@ func (ts *Terms) extendByASCII(text string, i int) int {
 
 func isASCIILetter(b byte) bool { return (b|0x20)-'a' < 26 || b-'0' < 10 }
 
-// A charClass says what a character does in a text.
+// charClass is the role of a character in tokenization.
 type charClass int8
 
 const (

@@ -56,7 +56,7 @@ type topic struct {
 	in       []int // the texts that have it
 }
 
-// A Traits is what a text does, as far as its words show it.
+// Traits holds the properties that Topics.Add detects in a text.
 type Traits struct{ IsQuestion, MentionsTime bool }
 
 // Add reads the next text.

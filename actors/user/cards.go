@@ -17,7 +17,7 @@ var (
 	FollowCounts = entity.OneRow[pb.Follows]()
 )
 
-// A CardQuery is a person whose card somebody wants.
+// CardQuery identifies a user whose card is requested.
 type CardQuery struct {
 	UserID string
 	Via    uint64 // a group in which both may be acquainted, or 0

@@ -24,7 +24,7 @@ var strangersAsk = policy.NewBool("strangers_ask", true, policy.Setting[bool]{
 var foundByNumber = policy.NewBool("found_by_number", false, policy.Setting[bool]{
 	About: "lets everybody who has a person's phone number find them, unless the person chooses otherwise. false: only people whose number the person has, too, so that nobody can find out who is here by trying numbers."})
 
-// An Requester is somebody who wants to see something of a user, or to reach them.
+// Requester is a user who wants to see this user's data or to contact them.
 type Requester struct {
 	entity.Caller
 	// Acquainted reports whether both are in a conversation in which they can see each other.
@@ -228,8 +228,7 @@ func contact(v entity.Viewer, other entity.Caller) *pb.SavedContact {
 	return nil
 }
 
-// An ContactOutcome is what becomes of somebody who wants to reach a user: to write to them, or to add
-// them to a group.
+// ContactOutcome is the result of an attempt to message a user or to add them to a group.
 type ContactOutcome int
 
 const (

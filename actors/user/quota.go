@@ -7,11 +7,11 @@ import (
 	"kith/actors/pb"
 )
 
-// A DailyQuota is how often somebody may do something in a day. A row needs only one time for it, in Unix
-// milliseconds: until when what they have done counts.
+// DailyQuota is the number of times that a user may do something per day. Its state is one time in
+// Unix milliseconds: when the recorded usage stops counting.
 //
-// The entity that checks a ration is not the one that stores it, so calls at the same moment can exceed
-// it. These are taken from the following days.
+// One entity checks the quota and another stores it, so concurrent calls can exceed it. The excess
+// is charged to the following days.
 type DailyQuota int
 
 // maxQuotaDebt is how far ahead a ration can be used. A row with a later time was written by a wrong clock.

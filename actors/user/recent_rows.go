@@ -8,9 +8,10 @@ import (
 
 // Short lists of a user are tables by what their rows are about, so that each thing is there once. They are sorted by time when they are read.
 
-// A timedRow row has a time in Unix milliseconds.
+// timedRow is a row with a time in Unix milliseconds.
 type timedRow interface{ GetAt() int64 }
 
+// keyedRow is a row with its key.
 type keyedRow[K any, M timedRow] struct {
 	key K
 	row M

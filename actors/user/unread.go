@@ -8,13 +8,14 @@ import (
 // spareUnreadReads is the number of the user's own rows that a query may read beside those of a UnreadCounts.
 const spareUnreadReads = 100
 
-// A UnreadCounts has the number of unread messages in each dialog of a user that is neither muted nor hidden, nor a request. Their
-// sum is that of the totals of the list and of the archive. It has only numbers, and the zero UnreadCounts knows nothing.
+// UnreadCounts caches the unread count of each of a user's dialogs, including archived ones but
+// excluding muted and hidden dialogs and message requests. The zero value is an empty cache.
 type UnreadCounts struct {
 	revision uint64         // of the view in which it was made
 	dialogs  []dialogUnread // by conversation
 }
 
+// dialogUnread is the unread count of one dialog.
 type dialogUnread struct {
 	conversation uint64
 	unread       uint32

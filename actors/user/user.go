@@ -1,5 +1,6 @@
-// Package user has what the features of users share: which user an entity belongs to, and
-// the rules for its log. It has no RPCs; those are in the features.
+// Package user holds the state and rules that all user features share: accounts, privacy rules,
+// ages, consents, devices and daily quotas. [May] makes every privacy decision. The package defines
+// no RPCs.
 package user
 
 import (

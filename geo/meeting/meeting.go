@@ -1,9 +1,10 @@
-// Package meeting makes the word by which a server can tell that two phones have met, without learning where, or
-// whom a phone has only seen. It follows DESIRE (arXiv 2008.01621). testdata/words.json has vectors for apps.
+// Package meeting derives the shared token, a [Word], that proves to a server that two phones have
+// met. The server learns neither the location nor which other phones were in range. The design
+// follows DESIRE (arXiv 2008.01621); testdata/words.json has test vectors for apps.
 //
-// Both phones make a new X25519 key for each connection, so nothing that a phone sends links it to anything that it
-// has sent before. From the shared secret they derive the word, and a proof for meeting again five minutes later.
-// gateway/client/phone has the rule for an app.
+// Both phones generate a new X25519 key for each connection, so their transmissions are unlinkable.
+// From the shared secret they derive the token, and a proof with which they recognise each other
+// five minutes later. gateway/client/phone is the reference client.
 package meeting
 
 import (

@@ -1,4 +1,4 @@
-// Package accessories keeps the list of what a person has paired with their phone, and a log of its changes.
+// Package accessories stores the Bluetooth accessories that a user has paired, with a change log.
 package accessories
 
 import (

@@ -1,12 +1,13 @@
-// Package accounts lets people have a copy of everything that is stored about them, and delete it.
+// Package accounts implements data export and account deletion.
 //
-// export.go decides when they can download the copy; package archive makes it. accounts.go decides
-// when somebody is erased, and idle.go does it for people who no longer come. erase_user.go erases their
-// own rows and tells all places that may know them, and erase_references.go is what these places do.
+// export.go decides when an export can be downloaded; internal/export builds it. accounts.go
+// schedules deletion, and idle.go does so for unused accounts. erase_user.go deletes the user's
+// rows and notifies every entity that may refer to the user. erase_references.go runs on those
+// entities.
 //
-// Other features take part with a hook After(AccountErased), which runs on the person, or
-// Before(ForgetPersonRequest), which runs on each of their conversations. Rows need no code: the
-// kernel deletes them as their tables say.
+// The kernel deletes rows as their tables declare. A feature that needs more adds a hook:
+// After(AccountErased) runs on the user, and Before(ForgetPersonRequest) on each of their
+// conversations.
 package accounts
 
 import (

@@ -1,6 +1,8 @@
-// Package ages keeps children out and makes minors known, in tenants that ask for the age. Of a
-// birth date it stores only the age band. reports.go has what others say about it, and review.go
-// what the tenant decides then.
+// Package ages enforces a minimum age and identifies minors. It stores the age band, never the
+// birth date.
+//
+// reports.go handles reports of underage users, review.go the tenant's decisions, and recheck.go
+// the effects of a corrected age.
 package ages
 
 import (

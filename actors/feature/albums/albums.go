@@ -1,8 +1,8 @@
-// Package albums collects pictures and films in tribes and on pages. An album is a post, and its items are rows.
-// conversation.AlbumFilter decides who sees an item, also for the feature files.
+// Package albums implements albums of images and videos in tribes and on pages. An album is a post,
+// and its items are rows. conversation.AlbumFilter decides who sees an item.
 //
-// albums.go makes, changes and deletes albums, items.go fills them, queries.go shows them, and removal_requests.go lets
-// people have a picture of them removed.
+// albums.go manages albums, items.go their items, and queries.go reads both. removal_requests.go
+// lets users ask for an image of them to be removed.
 package albums
 
 import (

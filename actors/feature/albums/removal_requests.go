@@ -113,7 +113,7 @@ func (a album) evictRequest(tx *entity.Tx, ofCaller int) bool {
 	return true
 }
 
-// A hiddenShare says how many of some items pleas have hidden or removed.
+// hiddenShare counts a set of items, and how many of them removal requests have hidden or removed.
 type hiddenShare struct{ all, gone int }
 
 func (l *hiddenShare) count(gone bool) {

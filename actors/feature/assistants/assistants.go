@@ -1,9 +1,10 @@
-// Package assistants lets people ask a model, in a direct conversation or in a group. The Steps decide who may ask and what
-// the model is shown, keep the text as it grows, and end each answer once. Only the request to the model is made elsewhere,
-// by the follower in internal/service/assistants.
+// Package assistants lets users ask a language model in a direct conversation or a group. Steps
+// check permissions, select the model's context, store the streamed answer, and finish it exactly
+// once. The journal consumer in internal/service/assistants calls the model.
 //
-// In the conversation, questions.go finds the questions, answers.go grows and ends their answers, context.go reads what a
-// model is shown, and receipts.go says that afterwards. With the person, grants.go has what they allow, and usage.go admits and records their questions.
+// On the conversation, questions.go detects questions, answers.go stores answers, context.go builds
+// the context, and receipts.go reports its sources. On the user, grants.go stores access grants,
+// and usage.go enforces quotas and records usage.
 package assistants
 
 import (
@@ -71,7 +72,7 @@ var (
 	improvePurpose = policy.NewPurpose("improve_assistants", 1, "to keep the texts of your questions and of the answers, so that assistants can be improved", hasAssistants{})
 )
 
-// hasAssistants is the policy.Requirement of having an assistant.
+// hasAssistants is a condition that holds if the tenant has configured an assistant.
 type hasAssistants struct{}
 
 func (hasAssistants) Of(g policy.Provider) bool { return len(g.Policy().Assistants) > 0 }

@@ -25,7 +25,7 @@ const (
 	maxTurns, maxTalkBytes = 10, 16 << 10
 )
 
-// A visibleMessage is a message that the caller may read.
+// visibleMessage is a message that the caller may read.
 type visibleMessage struct {
 	*entity.Event
 	sent *pb.MessageSent
@@ -125,7 +125,7 @@ func read(v *entity.View, req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse
 	return resp, nil
 }
 
-// A replyBudget is what a reply can still take.
+// replyBudget is the remaining capacity of a reply.
 type replyBudget struct{ messages, bytes int }
 
 func budgetOf(req *pb.ReadPassagesRequest) replyBudget {

@@ -1,6 +1,5 @@
-// Package backend has what the back end of an app needs: server keys, and what only they can do to
-// users. Everything else that a key can do is an option of a method (as_user, as_tenant), which
-// package httpapi checks.
+// Package backend implements server keys and user administration for an app's back end. Other uses
+// of a key are declared by the method options as_user and as_tenant, which package httpapi checks.
 package backend
 
 import (

@@ -1,5 +1,5 @@
-// Package browsing keeps two lists that belong to a person alone: their favourite posts, and what they have looked at.
-// Both only name posts, and no tribe learns of them.
+// Package browsing stores a user's favourite posts and browsing history. Both lists are private and
+// hold only references to posts.
 package browsing
 
 import (

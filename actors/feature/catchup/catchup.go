@@ -1,5 +1,5 @@
-// Package catchup tells people what they have missed, without a model. log_range.go reads messages as the caller may see them, and
-// rank.go picks those that matter.
+// Package catchup summarizes unread messages without a language model. log_range.go reads the
+// messages that the caller may see, and rank.go selects the highlights.
 package catchup
 
 import (
@@ -49,7 +49,7 @@ func missed(v *entity.View, req *pb.MissedRequest) (*pb.MissedResponse, error) {
 	return s.summarize(int(min(cmp.Or(req.Limit, defaultHighlights), maxHighlights))), nil
 }
 
-// An unreadDialog is a dialog with what decides its place in the overview.
+// unreadDialog is a dialog with its sort keys for the overview.
 type unreadDialog struct {
 	id   uint64
 	rank int

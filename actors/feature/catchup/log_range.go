@@ -19,7 +19,8 @@ const (
 	maxEarlier     = maxHighlights
 )
 
-// A logRange is a part of a log as one person may see it. Its limits count hidden messages, too, but never what they contain.
+// logRange is a range of a log as one user may see it. Its limits count hidden messages, but never
+// depend on their content.
 type logRange struct {
 	v     *entity.View
 	me    *pb.Member

@@ -1,7 +1,6 @@
-// Package channels implements conversations in which admins post and subscribers read.
-// Subscribers do not see each other. This package creates channels, changes the settings
-// that only channels have, and counts the views of posts (views.go). Package groups has what
-// channels share with groups: joining, inviting, roles, leaving and dissolving.
+// Package channels implements broadcast conversations: admins post, and subscribers read without
+// seeing each other. It creates channels, changes their settings, and counts views (views.go).
+// Membership and roles are in package groups.
 package channels
 
 import (

@@ -1,8 +1,9 @@
-// Package comments keeps the comments on posts. Those on one post are a conversation, its thread, in which the features
-// messages and reactions write; package conversation decides who may (threads.go there).
+// Package comments implements comments on posts. The comments on one post form a separate
+// conversation, its thread. The messages and reactions features write to it, and
+// conversation/threads.go controls access.
 //
-// comments.go opens and ends threads, lists.go keeps the comments in two levels and in their orders, signals.go tells
-// those who have a thread open, and notices.go those whom a comment concerns.
+// comments.go opens and closes threads, lists.go maintains the two-level sorted lists, signals.go
+// sends live updates, and notices.go notifies authors and mentioned users.
 package comments
 
 import (

@@ -1,4 +1,4 @@
-// Package consents is the ledger of the purposes for which people let the server use their data.
+// Package consents records the purposes for which each user allows their data to be used.
 package consents
 
 import (

@@ -1,9 +1,8 @@
-// Package contacts lets people save others under names of their own, which nobody else sees, and
-// find those whose phone numbers they have.
+// Package contacts implements private contact lists and contact discovery by phone number.
 //
-// import.go has the address book of a user. It looks from the user's side for those who are not
-// here yet, so nothing about them is stored anywhere else, and the book can be deleted at
-// once. numbers.go says who has a phone number, and who may know it.
+// import.go stores a user's address book and periodically looks up its unmatched numbers. These are
+// stored nowhere else, so the book can be deleted at once. numbers.go maps phone numbers to users
+// and applies their privacy rules.
 package contacts
 
 import (

@@ -1,5 +1,5 @@
-// Package devices keeps the list of the devices on which a user has signed in. It creates
-// the user when their first device connects.
+// Package devices tracks a user's signed-in devices. It creates the user when their first device
+// connects.
 package devices
 
 import (

@@ -1,9 +1,8 @@
-// Package dialogs keeps a user's own rows about their conversations. The rows mirror what the
-// conversations tell the user, because each conversation decides who its members are. They
-// also have the user's settings for each conversation, which apply on all of their devices.
+// Package dialogs maintains each user's conversation list. Its rows mirror the membership that
+// conversations report, and hold per-conversation settings that apply on all devices.
 //
-// dialogs.go handles what conversations tell, settings.go changes the settings, list.go
-// returns the list, and sync.go returns what has changed while a device was away.
+// dialogs.go applies membership changes, settings.go changes settings, list.go returns the list,
+// and sync.go returns the changes since a device's last sync.
 package dialogs
 
 import (

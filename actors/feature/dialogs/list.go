@@ -14,7 +14,7 @@ import (
 // one for each dialog.
 const spareReads = 100
 
-// A listEntry is a dialog with the values that decide its place in the list.
+// listEntry is a dialog with its sort keys.
 type listEntry struct {
 	item *pb.DialogItem
 	rank uint32 // its place among the pinned dialogs if they come first; otherwise MaxUint32

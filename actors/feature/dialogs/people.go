@@ -20,7 +20,7 @@ const (
 	stateAsks = 2
 )
 
-// A pageBudget is the space that a page has for dialogs, and the number of queries that it needs.
+// pageBudget holds the size limit of a page, and the number of queries per dialog.
 type pageBudget struct {
 	bytes int // for all dialogs together
 	asks  int // for one dialog in the page and the person whom it names

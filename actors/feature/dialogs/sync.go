@@ -59,7 +59,7 @@ func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	return resp, nil
 }
 
-// A syncPage is a page that is being filled.
+// syncPage builds one page of a sync response.
 type syncPage struct {
 	*entity.View
 	syncToken

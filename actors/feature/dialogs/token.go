@@ -10,12 +10,11 @@ import (
 	"kith/actors/entity"
 )
 
-// A syncToken describes what a device has received: all changes in the commits up to since.
-// Between two pages of a sync, until is the last commit that the sync includes, and after is
-// the last dialog that was read.
+// syncToken records that a device has all changes up to revision since. Between pages, until is the
+// last revision that the sync includes, and after is the last dialog read.
 //
-// Clients get it encrypted, and never the same text twice. Stamps count the commits of the whole server, and on a quiet
-// one the commits after a request would tell whether its receiver has blocked the caller.
+// Clients receive it encrypted, and never the same text twice. Revisions count the commits of the
+// whole server, so on a quiet server they would reveal whether a recipient has blocked the caller.
 type syncToken struct {
 	incarnation         uint64 // identifies the data to which the stamps belong
 	since, until, after uint64

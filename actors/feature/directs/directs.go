@@ -1,10 +1,8 @@
-// Package directs implements direct conversations. Two people have one direct conversation, no
-// matter which of them opens it first, and each of them has a side in it: see package
-// conversation.
+// Package directs implements one-to-one conversations. Each pair of users has at most one, and each
+// user has their own side of it (see conversation/direct_sides.go).
 //
-// directs.go opens conversations and keeps people out, requests.go has what a person can do about
-// a request, and what another one can do before it is accepted. minors.go ends what a wrong age
-// has allowed.
+// directs.go opens conversations and applies blocks, requests.go handles message requests, and
+// minors.go rechecks conversations after an age correction.
 package directs
 
 import (

@@ -1,7 +1,8 @@
-// Package discovery finds tribes, channels, gatherings and pages that are open to strangers, and recommends some of them.
+// Package discovery searches and recommends public tribes, channels, meetups and pages.
 //
-// listing.go says what can be found and under which keys. conversations.go, gatherings.go and pages.go tell the shelves when that changes, and
-// directory.go keeps those. discovery.go looks there, and reads each hit from its owner. recommend.go does so for a person's tags and areas.
+// listing.go defines listings and their search keys, and directory.go stores them in shards.
+// conversations.go, gatherings.go and pages.go keep the directory up to date. discovery.go searches
+// it and loads each hit from its entity. recommend.go searches for a user's tags and areas.
 package discovery
 
 import (

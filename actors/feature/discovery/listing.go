@@ -131,7 +131,7 @@ func (l *listing) shown() *pb.Discovered {
 	return found
 }
 
-// A query is a request that has been checked.
+// query is a validated search request.
 type query struct {
 	*pb.DiscoverRequest
 	phrases  *text.Query

@@ -82,7 +82,7 @@ func dismiss(tx *entity.Tx, req *pb.DismissRecommendedRequest) (*pb.DismissRecom
 	return &pb.DismissRecommendedResponse{}, nil
 }
 
-// A candidateSource is a reason to recommend, with the hits for it that have not been read yet.
+// candidateSource is one reason for recommendations, with its remaining hits.
 type candidateSource struct {
 	reason  pb.Recommended_Reason
 	like    string
@@ -90,7 +90,7 @@ type candidateSource struct {
 	hits    []*pb.ShelfHit
 }
 
-// A recommender is a reply that is being filled.
+// recommender builds one response of recommendations.
 type recommender struct {
 	*entity.View
 	resp        pb.RecommendResponse

@@ -1,8 +1,10 @@
-// Package encounters tells two people that their phones have met, if both want to know, hours later.
+// Package encounters tells two consenting users, hours later, that their phones were near each
+// other.
 //
-// A word goes from the user who reports it to its meeting point (words.go). When a second person says it there, the
-// entity of one of the two decides whether and when they hear of it (pair.go). What they have heard is in their own
-// rows, and each answer asks the other person again (encounters.go). No other feature reads these tables.
+// Each phone reports a shared token (a meeting.Word) to a rendezvous entity (words.go). When two
+// reports match, one of the two users' entities decides whether and when both are notified
+// (pair.go). Each user stores their own encounters, and every query rechecks the other user's
+// consent (encounters.go). No other feature reads these tables.
 package encounters
 
 import (

@@ -1,7 +1,8 @@
-// Package feed puts the posts of all tribes and pages of a person in the order of time.
+// Package feed merges the posts of a user's tribes and followed pages in chronological order.
 //
-// It stores nothing, so a post to five million followers stays one row. A page asks each place where its posts go on, which
-// decodes none of them, and then reads the latest ones with Posts.Get, which decides for this reader.
+// It uses fan-out on read and stores nothing, so a post to five million followers is one row. A
+// query asks each source for the position of its next post, then loads the latest posts with
+// Posts.Get, which checks visibility.
 package feed
 
 import (
@@ -31,7 +32,7 @@ const (
 	maxSources = 1000
 )
 
-// A position is where a post stands in every feed: by its time, then by its place, then by its seq.
+// position is the sort key of a post in a feed: time, then source, then seq.
 type position struct {
 	at          int64 // Unix milliseconds
 	source, seq uint64

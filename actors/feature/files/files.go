@@ -1,11 +1,11 @@
-// Package files decides who may upload and fetch which file, and when it is deleted. It never sees the
-// bytes: internal/service/files moves them.
+// Package files controls access to files, their quotas and their retention. internal/service/files
+// transfers the bytes.
 //
-// Three entities know a file:
+// Three entities refer to a file:
 //
-//	its owner        has its row, their quota, and counts the messages that carry it (owner.go)
-//	a conversation   has the messages, and decides who may fetch what they carry (attachments.go)
-//	a shelf          counts the files with equal content, and discards their object with the last (blob_index.go)
+//   - Its owner stores its metadata and counts the messages that use it (owner.go).
+//   - A conversation decides who may download its attachments (attachments.go).
+//   - The blob index deduplicates content and discards unreferenced objects (blob_index.go).
 package files
 
 import (

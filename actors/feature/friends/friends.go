@@ -1,9 +1,8 @@
-// Package friends lets two people become friends, in the way that each of them has chosen.
+// Package friends implements friend requests and friend lists.
 //
-// The entity of the pair (see pair.go) decides who is a friend of whom. It is told what each of
-// the two wants, and tells both what has become of it, in the same order. So their lists agree as
-// soon as all tells have arrived. The user's own entity (requests.go) limits what they send, and
-// rules.go applies the rules of whoever is asked.
+// The pair's entity is the source of truth (pair.go). It receives both users' decisions and sends
+// the results to both in the same order, so their lists converge. requests.go applies the sender's
+// limits, and rules.go the recipient's rules.
 package friends
 
 import (

@@ -1,8 +1,10 @@
-// Package gatherings lets the members of a tribe meet. A gathering is a post, with rows for its dates and for who comes.
+// Package gatherings implements tribe events with RSVPs. A meetup is a post, with rows for its
+// dates and attendees.
 //
-// gatherings.go announces and changes one, dates.go turns local times into dates, seats.go gives each seat once, people.go
-// says who comes and lets them in, show.go reads gatherings, due.go reminds and forgets, ending.go follows posts and
-// people that go, calendars.go has the addresses of calendars, and icalendar.go their format.
+// gatherings.go creates and edits meetups, dates.go expands recurrences, seats.go manages seats and
+// waiting lists, attendees.go lists attendees and checks them in, and queries.go reads meetups.
+// timer.go sends reminders and expires data. cleanup.go handles deleted posts and departed members.
+// calendars.go and icalendar.go serve calendar feeds.
 package gatherings
 
 import (

@@ -1,11 +1,10 @@
-// Package groups implements conversations with roles: an owner, admins and members. It also
-// has everything that channels share with groups; package channels has the rest.
+// Package groups implements conversations with an owner, admins and members. Channels and tribes
+// use its membership and moderation methods, too.
 //
-// groups.go creates groups and changes their settings, join.go lets people in, invitations.go
-// asks those who decide for themselves, members.go lists people, changes their roles and removes
-// them, bans.go keeps the bans, and minors.go takes back what a wrong age has allowed. roles.go has custom roles,
-// cards.go titles and attributes, restrictions.go what ends after a time, join_requests.go and links.go two more ways in,
-// and admin_log.go the admin log.
+// groups.go creates groups and changes their settings. Users join through join.go, invitations.go,
+// join_requests.go and links.go. members.go, roles.go and cards.go manage members, custom roles and
+// titles. bans.go, restrictions.go and admin_log.go implement moderation. minors.go rechecks
+// memberships after an age correction.
 package groups
 
 import (

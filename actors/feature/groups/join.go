@@ -216,7 +216,7 @@ func join(tx *entity.Tx, req *pb.JoinRequest) (*pb.JoinResponse, error) {
 	return &pb.JoinResponse{}, admit(tx, way, user)
 }
 
-// A joinMethod is how somebody gets in.
+// joinMethod says how a user joins a conversation.
 type joinMethod struct {
 	how  pb.Admission_How
 	link uint32 // its id; 0: none

@@ -1,7 +1,7 @@
-// Package guardians lets adults allow minors to use the server.
+// Package guardians implements parental consent for minors.
 //
-// A minor makes a code, which is an entity of its own, so that it works only once. The guardian
-// accepts it from their own account. The minor's entity then decides, and tells the guardian's.
+// A minor creates a single-use code, which is a separate entity. The guardian accepts it from their
+// own account. The minor's entity then decides, and notifies the guardian's.
 package guardians
 
 import (

@@ -1,8 +1,8 @@
-// Package live shows the members of a conversation where somebody is, for as long as that person chooses. The message
-// has no point. Points are signals, and one row has the last one until the live location ends.
+// Package live implements live location sharing. The message contains no coordinates: updates are
+// signals, and one row holds the latest position until sharing ends.
 //
-// live.go begins and ends it in the conversation, updates.go has the points and who comes near, and sender.go what
-// the sender's own entity decides.
+// live.go starts and stops sharing, updates.go handles positions and proximity alerts, and
+// sender.go runs on the sender's entity.
 package live
 
 import (

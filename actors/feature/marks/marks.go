@@ -1,5 +1,5 @@
-// Package marks has what the operator of the server says about people: who is verified, and of
-// whom others should be careful.
+// Package marks stores the verification badges and warning labels that the operator assigns to
+// users.
 package marks
 
 import (

@@ -1,9 +1,8 @@
-// Package messages implements the messages of a conversation, which are in its log. Members
-// can send, edit, revoke (delete for everybody), delete (for themselves) and forward messages,
-// and read the history.
+// Package messages lets members send, edit, revoke (delete for everyone), delete (for themselves)
+// and forward messages, and read the history.
 //
-// A message is one row of the log. Edit and Revoke overwrite this row, and their events refer
-// to it by its seq.
+// A message is one row of the conversation's log. Edit and Revoke overwrite that row, and their
+// events refer to it by seq.
 package messages
 
 import (

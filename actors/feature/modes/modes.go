@@ -1,6 +1,6 @@
-// Package modes has the privacy settings of a single conversation: who is discreet in it, and
-// whether its messages are protected from being forwarded. The features receipts, typing and
-// messages follow them.
+// Package modes implements two per-conversation privacy settings: discreet mode, which hides a
+// member's read receipts and typing, and protection against forwarding. The receipts, typing and
+// messages features enforce them.
 package modes
 
 import (

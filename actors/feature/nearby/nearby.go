@@ -1,9 +1,10 @@
-// Package nearby shows people to each other who are in the same part of the map, and tells nobody more than the
-// area that somebody is in. Whoever has enough accounts can list everybody's area; nothing here tries to stop that,
-// and everything makes it all that they get. geo/ATTACK.md has what they achieve.
+// Package nearby lists users in the same part of the map. It reveals only a user's coarse area. An
+// attacker with enough accounts can list every visible user's area, but nothing more precise: see
+// geo/ATTACK.md.
 //
-// The user's own row says where they are shown (nearby.go). A district knows who may be there, and each answer asks
-// the rows of these people (find.go). Interests change the order of an answer, and not who is in it (interests.go).
+// The user's row holds their area (nearby.go). A district entity indexes candidates, and each query
+// rechecks their rows (find.go). Shared interests affect only the order of the results
+// (interests.go).
 package nearby
 
 import (

@@ -1,7 +1,7 @@
-// Package notices keeps the notices of a person, and decides when one of them rings. Other features send them with
-// conversation.Notify, and push brings them to devices.
+// Package notices stores a user's activity notifications and decides when they alert. Other
+// features create them with conversation.Notify, and the push feature delivers them.
 //
-// causes.go has what a notice stands for, and alerts.go when and how often it rings.
+// causes.go tracks the events that a notice aggregates, and alerts.go rate-limits alerts.
 package notices
 
 import (

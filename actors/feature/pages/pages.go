@@ -1,10 +1,8 @@
-// Package pages lets people follow each other. Everybody has a page: a conversation in which only
-// they write. Following somebody is being a member of their page, so there are no other rows about
-// it, except that each person's own entity lists whom they follow.
+// Package pages lets users follow each other. Each user has a page, a conversation in which only
+// they post. Followers are its members, and each user's entity also lists the pages they follow.
 //
-// pages.go opens pages and lists who follows whom, follow.go lets people in, asks the owner and
-// keeps others away, and counts.go keeps the numbers on people's cards. minors.go ends follows
-// that began while somebody had a wrong age.
+// pages.go creates pages and lists follows, follow.go handles follow requests and blocks, counts.go
+// maintains follower counts, and minors.go rechecks follows after an age correction.
 package pages
 
 import (

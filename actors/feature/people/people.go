@@ -1,6 +1,6 @@
-// Package people returns cards: what somebody may see of a person, and what they may do with
-// them. The person's own entity decides that, with user.May; user.Cards adds what the caller's
-// own rows say about the person.
+// Package people returns user cards: the profile fields that the caller may see, and the actions
+// they may take. The target's entity decides with user.May, and user.Cards adds the caller's own
+// data, such as a contact name.
 package people
 
 import (

@@ -1,5 +1,5 @@
-// Package pins keeps messages in view for everybody in a conversation. A pin only refers to a
-// message: clients receive the current content, if they may see it.
+// Package pins implements pinned messages. A pin stores only a reference, so clients receive the
+// message's current content, if they may see it.
 package pins
 
 import (

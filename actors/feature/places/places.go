@@ -1,7 +1,8 @@
-// Package places puts open groups and channels on the map, where every adult can find them.
+// Package places puts open groups and channels on a map, where adults can find them.
 //
-// The conversation's own row says where it is (places.go). A district knows which conversations may be there, and each
-// answer asks them (district.go). Each place is that of the admin who has put it there, and one person has few (owner.go).
+// The conversation's row holds its location (places.go). A district entity indexes candidates, and
+// each query rechecks them (district.go). A place counts against the limit of the admin who added
+// it (owner.go).
 package places
 
 import (

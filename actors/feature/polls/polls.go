@@ -1,5 +1,5 @@
-// Package polls lets members vote. A poll is a message that every client can show, with rows
-// for the options and votes. Events never contain who voted for what.
+// Package polls implements polls and quizzes. A poll is a text message that every client can
+// display, with rows for its options and votes. Events never reveal individual votes.
 package polls
 
 import (

@@ -1,8 +1,8 @@
-// Package posts shows the posts of tribes and pages to those for whom they are. A post is a message, so the feature messages
-// publishes, edits and deletes it, and conversation.Reader decides who may read it.
+// Package posts lists the posts of tribes and pages. A post is a message: the messages feature
+// publishes, edits and deletes it, and conversation.Reader controls access.
 //
-// posts.go lists posts, readers.go changes and explains who they are for, hashtags.go keeps the lists of hashtags, and
-// views.go counts their readers.
+// posts.go lists posts, readers.go manages their audience, hashtags.go indexes hashtags, and
+// views.go counts views.
 package posts
 
 import (

@@ -1,5 +1,5 @@
-// Package presence stores when people were last online, and their status. The gateway knows who
-// is online now; that is not stored. The feature people shows all of it.
+// Package presence stores each user's status and last-seen time. The gateway tracks online state in
+// memory, and the people feature returns all three.
 package presence
 
 import (

@@ -1,6 +1,6 @@
-// Package privacy lets people decide who may see what of them, and who may reach them. rules.go
-// changes the rules, blocks.go keeps single people away, and explain.go says what the rules mean
-// for somebody. The rules are applied by user.May.
+// Package privacy manages a user's privacy settings, which user.May enforces. rules.go changes
+// rules and exceptions, blocks.go blocks users, and explain.go reports the effective rules for one
+// viewer.
 package privacy
 
 import (

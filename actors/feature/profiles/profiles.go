@@ -1,8 +1,7 @@
-// Package profiles contains what people tell about themselves, and the usernames by which
-// others find them. The feature people shows the profiles.
+// Package profiles stores user profiles and usernames. The people feature returns them.
 //
-// Each username is an entity. The first user who claims it gets it. The entity then informs
-// the user's own entity, which gives up the user's previous username.
+// Each username is an entity, and belongs to the first user who claims it. It then notifies that
+// user's entity, which releases the previous username.
 package profiles
 
 import (

@@ -26,7 +26,8 @@ const (
 	collapseKeyBytes = 12
 )
 
-// conversationViews has what the user sees of conversations, by their ids. It has nil for one that they are not in.
+// conversationViews maps conversation ids to the user's view of them. The value is nil if the user
+// is not a member.
 type conversationViews map[uint64]*pb.PushPeekResponse
 
 // loadViews asks each conversation once for what some notices need.

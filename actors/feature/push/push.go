@@ -1,12 +1,14 @@
-// Package push decides who is notified of what, on which devices and in which words. internal/service/push
-// sends the notifications.
+// Package push selects the recipients, devices and text of push notifications.
+// internal/service/push delivers them.
 //
-// Sending a message does nothing for push. Some seconds later the gateway asks the conversation who may be concerned
-// (conversations.go), and lets each of them note what their devices are owed (queue.go). When a provider has room, the
-// receiver composes the notification from what they can read at that moment (compose.go), and the gateway tells them
-// how it has ended. Until then a timer reminds the gateway, so nothing is lost in a crash.
+// Sending a message does no push work. Seconds later, the service asks the conversation for
+// possible recipients (conversations.go), and each recipient enqueues notifications for their
+// devices (queue.go). When a provider has capacity, the recipient's entity composes the text from
+// the messages that are visible at that moment (compose.go). A timer retries until the service
+// reports a result, so a crash loses nothing.
 //
-// tokens.go keeps the addresses of devices, settings.go what people have chosen, and foreground.go whether they are there.
+// tokens.go stores device tokens, settings.go preferences, and foreground.go whether the app is in
+// use.
 package push
 
 import (

@@ -1,4 +1,4 @@
-// Package reactions lets members react to a message with emoji.
+// Package reactions implements emoji reactions to messages.
 package reactions
 
 import (

@@ -53,7 +53,7 @@ func droppedSince(v *entity.View, since uint64) (dropped bool) {
 	return dropped
 }
 
-// A missedEvents collects missed events, the latest first.
+// missedEvents collects the events that a device has missed, newest first.
 type missedEvents struct {
 	view  *entity.View
 	reach entity.ReadScope

@@ -1,11 +1,9 @@
-// Package receipts records how far each member of a conversation has read, who has read a
-// message, and what is unread. A marker is one row for each member and only moves forward.
-// Sending a message writes no row for its readers.
+// Package receipts implements read receipts and unread counts. Each member has one read marker,
+// which only moves forward. Sending a message writes no per-recipient rows.
 //
-// receipts.go moves the markers. mentions.go records whom messages mention. readers.go and
-// sharing.go show others how far somebody has read, if both allow it. state.go and missed.go
-// answer the queries of a conversation for a list of dialogs and for a device that was away.
-// recount.go counts again from the log.
+// receipts.go advances markers, and mentions.go records mentions. readers.go and sharing.go show
+// receipts if both users allow it. state.go and missed.go serve the dialog list and device sync.
+// recount.go verifies the counts against the log.
 package receipts
 
 import (

@@ -36,7 +36,7 @@ func recount(v *entity.View, report func(sentence string)) {
 	}
 }
 
-// A logSummary contains what a count needs of every message in the log.
+// logSummary holds the data of all messages that is needed to recompute unread counts.
 type logSummary struct {
 	ordinals []uint64            // of messages that can be unread, in ascending order
 	seqs     []uint64            // of the same messages

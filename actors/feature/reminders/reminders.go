@@ -1,5 +1,5 @@
-// Package reminders brings a message back to a person at a time that they choose. A reminder is a row and a timer of the user.
-// The conversation never learns of it, and the user never stores the text.
+// Package reminders reminds a user of a message at a chosen time. A reminder is a row and a timer
+// on the user's entity. The conversation is not notified, and the text is not copied.
 package reminders
 
 import (

@@ -1,8 +1,8 @@
-// Package rooms implements conversations in which nothing that is said is stored. To be in a room is to be subscribed to its
-// channel, which only the gateway knows: see gateway/session/rooms.go.
+// Package rooms implements chat rooms, whose messages are never stored. A user is in a room while
+// subscribed to its channel, which only the gateway tracks (see gateway/session/rooms.go).
 //
-// rooms.go creates, changes and dissolves rooms, messages.go sends messages and says who is there, statuses.go has mutes
-// and bans, roles.go admins and owners, and attributes.go the values of apps.
+// rooms.go manages rooms, messages.go sends messages and lists occupants, statuses.go handles mutes
+// and bans, roles.go admins and owners, and attributes.go app-defined values.
 package rooms
 
 import (

@@ -188,7 +188,7 @@ func requireSpace(tx *entity.Tx, req *pb.SetRoomStandingRequest) error {
 	return nil
 }
 
-// A roster has the standings of a room. A Step can read them only once.
+// roster summarizes the statuses in a room. A Step's read limit allows loading it only once.
 type roster struct {
 	staff  []*pb.RoomStanding // The owner and the admins.
 	asked  []*pb.RoomStanding // Those who were asked to be an admin.

@@ -25,7 +25,8 @@ const (
 	sharedThreads = 600
 )
 
-// A threadBudget has the tribes and pages in a search of all dialogs.
+// threadBudget divides the threads that a search of all dialogs may read among its tribes and
+// pages.
 type threadBudget struct {
 	threads   map[uint64]uint32 // of each, up to latestThreads
 	discussed int               // how many have any

@@ -105,7 +105,7 @@ func update(v *entity.View, news *entity.IndexDelta) (writes []entity.Write, mor
 	return append(u.writes(), entity.Write{Key: throughKey(), Val: binary.AppendUvarint(nil, through)}), through < v.Head().Seq
 }
 
-// An indexUpdate collects what an update changes.
+// indexUpdate collects the changes of one index update.
 type indexUpdate struct {
 	v        *entity.View
 	stored   uint64 // the last seq that the stored rows have
@@ -302,6 +302,7 @@ type postings struct {
 	all    []postingList
 }
 
+// postingList holds the messages of a block that contain a term.
 type postingList struct {
 	term string
 	set  offsetSet

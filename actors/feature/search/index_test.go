@@ -22,7 +22,8 @@ import (
 
 var games = flag.Int("games", 2, "number of random games in TestSearchFindsWhatHistoryShows")
 
-// A randomWorkload is people who write, edit, delete, leave and come back at random, on a node that loses its power and its index.
+// randomWorkload has users send, edit, delete, leave and rejoin at random, on a node that loses
+// power and its index.
 type randomWorkload struct {
 	*node
 	rng    *rand.Rand
@@ -30,7 +31,7 @@ type randomWorkload struct {
 	said   []sentMessage
 }
 
-// A sentMessage is a message, with a word that no other one has or had.
+// sentMessage is a message with a word that is unique to it.
 type sentMessage struct {
 	in, seq  uint64
 	by, word string

@@ -30,7 +30,7 @@ const (
 	amongFriends
 )
 
-// A nameCandidate is a person or a conversation in one of these lists.
+// nameCandidate is a user or a conversation in one of these lists.
 type nameCandidate struct {
 	list, number uint64 // its place
 	userID       string // empty: it is the conversation with that number

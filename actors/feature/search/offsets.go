@@ -6,7 +6,7 @@ import (
 	"math/bits"
 )
 
-// An offsetSet is a set of messages in a block.
+// offsetSet is a bit set of the messages in a block.
 type offsetSet [blockSeqs / 64]uint64
 
 func everyOffset() offsetSet {

@@ -19,12 +19,12 @@ const (
 	filteredBlockRows = blockSeqs
 )
 
-// A scanner goes backwards through a conversation, and yields the messages that may be wanted. It knows only the intervals
-// of the reader: whoever uses it must read each message through the reader's Reach.
+// scanner iterates backwards over a conversation and yields candidate messages. It knows only the
+// reader's intervals, so callers must load each candidate through the reader's Reach.
 //
-// Where it gives up must not depend on the words of messages that the reader may not see. Otherwise they could fill its limits up
-// to the last unit with a second account, and so test whether one hidden post has a word. Nor must its work, which they could time: so
-// hidden messages are sieved out first.
+// Neither its stopping point nor its running time may depend on the text of hidden messages.
+// Otherwise a reader could nearly exhaust the budget with a second account, and test whether a
+// hidden post contains a word. So hidden messages are filtered out first.
 type scanner struct {
 	v        *entity.View
 	phrases  *text.Query

@@ -1,8 +1,9 @@
-// Package search finds messages, people and conversations.
+// Package search finds messages, users and conversations.
 //
-// Package wording cuts texts into terms, and compares them with what somebody has typed. index.go keeps the index,
-// scanner.go finds in it where a conversation may have a word, and within.go reads these messages as the caller may see them.
-// comments.go does so in the threads of a tribe or a page. search.go puts the messages of all dialogs into pages. names.go and frequent.go are about people and conversations.
+// Package text tokenizes and matches text. index.go maintains the inverted index, scanner.go finds
+// candidate messages in it, and within.go loads them with the caller's visibility. comments.go
+// searches threads, and search.go merges the results of all dialogs into pages. names.go searches
+// by name, and frequent.go ranks frequently used conversations.
 package search
 
 import (

@@ -79,7 +79,8 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	return resp, nil
 }
 
-// A lazyReach finds out what the caller may read only when that matters. A thread has to ask its tribe, and most have nothing that is sought.
+// lazyReach computes the caller's Reach on first use. A thread has to ask its tribe for it, and
+// most threads have no match.
 type lazyReach struct {
 	v         *entity.View
 	intervals []*pb.Interval // in which to look

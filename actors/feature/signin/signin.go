@@ -1,12 +1,14 @@
-// Package signin decides who gets into an account. Package internal/service/signin checks codes, passwords and
-// signatures, and tells the entities here what was proved.
+// Package signin decides who may sign in to an account. internal/service/signin verifies codes,
+// passwords and signatures, and passes the verified proofs to this package.
 //
-// attempts.go and names.go run on the entity of an address or another name: they count guesses, and lead
-// to the user. The rest runs on the user: login.go decides whether proofs are enough, trust.go what a
-// device may do afterwards, credentials.go changes the ways to sign in, and numbers.go the phone number.
-// reset.go is the way in without the second password. reminders.go asks about each new device a second
-// time, and unrecognized_devices.go removes one that was not the owner's. If a thief has got further, anchor.go says
-// who wins, and reclaim.go gives them the account.
+// attempts.go and names.go run on the entity of a login name, such as an email address: they limit
+// guesses and map the name to a user. The other files run on the user:
+//
+//   - login.go decides whether the proofs suffice, and risk.go whether a sign-in is unusual.
+//   - trust.go restricts new devices; reminders.go and unrecognized_devices.go review them.
+//   - credentials.go and numbers.go change credentials and the phone number.
+//   - reset.go resets a lost second password.
+//   - anchor.go and reclaim.go let the owner reclaim a hijacked account.
 package signin
 
 import (

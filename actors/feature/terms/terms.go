@@ -1,5 +1,5 @@
-// Package terms shows people the texts that they accept before they use a server. The texts
-// themselves are in the policy of the tenant.
+// Package terms serves the terms of service and records their acceptance. The texts come from the
+// tenant's policy.
 package terms
 
 import (

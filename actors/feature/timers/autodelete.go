@@ -42,6 +42,7 @@ var sections = entity.NewDerived(retentionRows, func(v entity.Viewer) (all []sec
 	return all
 })
 
+// section is a range of the log whose messages have the same retention period.
 type section struct {
 	from uint64
 	*pb.Keeping

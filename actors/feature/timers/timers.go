@@ -1,5 +1,5 @@
-// Package timers does things in a conversation at a set time: autodelete.go deletes old
-// messages, scheduled.go sends scheduled ones, and quota.go limits these.
+// Package timers implements disappearing messages (autodelete.go) and scheduled messages
+// (scheduled.go), with a daily quota for the latter (quota.go).
 package timers
 
 import (

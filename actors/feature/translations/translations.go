@@ -1,5 +1,5 @@
-// Package translations decides what may be translated or transcribed, for whom, and how much. internal/service/translate asks it, and
-// then the other server.
+// Package translations enforces the permissions and quotas for translation and transcription.
+// internal/service/translate checks with it before calling the provider.
 package translations
 
 import (

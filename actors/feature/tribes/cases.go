@@ -34,7 +34,7 @@ var (
 	statements = entity.TableBy[pb.CaseReportKey]()
 )
 
-// A caseLoad counts the open cases that the moderators have, or the operator: all, and those about one person.
+// caseLoad counts the open cases of the moderators or the operator: in total, and about one user.
 type caseLoad struct{ all, theirs int }
 
 func loadsOf(v entity.Viewer, accused string) (moderators, operator caseLoad) {

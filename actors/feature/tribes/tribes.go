@@ -1,9 +1,9 @@
-// Package tribes implements communities: conversations whose messages are posts. Joining, leaving, roles
+// Package tribes implements communities: conversations whose messages are posts. Membership, roles
 // and bans are in package groups.
 //
-// tribes.go founds and changes tribes, names.go keeps them from looking alike, members.go notes who comes and
-// goes, groups.go has the groups of a tribe, dissolve.go dissolves one, reports.go and cases.go bring
-// complaints to its moderators, and operator.go those that they cannot decide to whoever runs the server.
+// tribes.go creates and edits tribes, names.go rejects confusable names, members.go keeps the
+// membership log, groups.go manages a tribe's groups, and dissolve.go ends a tribe. reports.go and
+// cases.go implement the moderation queue, and operator.go escalation to the server's operator.
 package tribes
 
 import (

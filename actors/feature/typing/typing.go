@@ -1,5 +1,4 @@
-// Package typing shows the others in a conversation that somebody is typing. It stores
-// nothing.
+// Package typing sends typing indicators. It stores nothing.
 package typing
 
 import (

@@ -1,9 +1,8 @@
-// Package webhooks sends the events of conversations and accounts to the tenant's own server, if the
-// tenant has configured a webhook.
+// Package webhooks selects the conversation and account events for a tenant's webhook, and lets the
+// webhook check messages before they are accepted. internal/service/webhooks sends the requests.
 //
-// The worker that delivers an event reads it at the time of delivery. So an edited message is
-// delivered with its current content, a revoked one as revoked, and an event that is no longer in
-// the log is not delivered. Erased data is never sent from a queue.
+// An event is read at delivery time, so erased data is never sent from a queue. An edited message
+// is delivered with its current content, a revoked one as revoked, and a deleted event not at all.
 package webhooks
 
 import (
