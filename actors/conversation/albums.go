@@ -68,9 +68,9 @@ func InAlbum(v entity.Viewer, seq uint64, ref string) bool {
 	if _, _, err := Post(v, seq); err != nil {
 		return false
 	}
-	beholder := NewReader(v, v.Caller()).AlbumFilter(seq)
+	filter := NewReader(v, v.Caller()).AlbumFilter(seq)
 	for _, entry := range AlbumEntries.Scan(v, pb.AlbumEntryBySeq(seq)) {
-		if slices.Contains(Files(ContentOf(entry.Item)), ref) && beholder.Sees(entry) {
+		if slices.Contains(Files(ContentOf(entry.Item)), ref) && filter.Sees(entry) {
 			return true
 		}
 	}

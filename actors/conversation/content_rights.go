@@ -64,7 +64,7 @@ func rightsForFiles(all []fileSlot) (needs Rights) {
 		switch in := s.in.(type) {
 		case *pb.Image:
 			if i+1 < len(all) {
-				if film, ok := all[i+1].in.(*pb.Video); ok && film.GetPoster() == in {
+				if video, ok := all[i+1].in.(*pb.Video); ok && video.GetPoster() == in {
 					continue
 				}
 			}

@@ -80,12 +80,12 @@ func (p *Query) add(text string, m *MatchOptions) {
 	var words phrase
 	for i, t := range p.text.all {
 		w := Word{Term: bytes.Clone(p.text.At(i))}
-		switch letters := utf8.RuneCount(w.Term); {
+		switch chars := utf8.RuneCount(w.Term); {
 		case t.unspaced:
 			w.prefix = true // In the text, the last character may be followed by another one.
 		case m != nil && i == len(p.text.all)-1:
-			w.prefix, w.fuzzy = m.Prefix || letters >= minPrefixChars, m.Fuzzy && letters >= minFuzzyChars && !bytes.ContainsAny(w.Term, "0123456789")
-			if !m.Prefix && (letters >= minPrefixChars || isShortVerb(w.Term)) {
+			w.prefix, w.fuzzy = m.Prefix || chars >= minPrefixChars, m.Fuzzy && chars >= minFuzzyChars && !bytes.ContainsAny(w.Term, "0123456789")
+			if !m.Prefix && (chars >= minPrefixChars || isShortVerb(w.Term)) {
 				w.stem = stemOf(w.Term)
 				w.root = rootOf(w.stem)
 			}

@@ -94,12 +94,12 @@ func (t *Topics) topicOf(i int, written string) *topic {
 	}
 	term, unspaced := string(t.terms.At(i)), t.terms.Unspaced(i)
 	t.byTerm[term] = nil
-	switch letters := utf8.RuneCountInString(term); {
-	case unspaced && (letters < 2 || strings.ContainsAny(term, commonHan)):
+	switch chars := utf8.RuneCountInString(term); {
+	case unspaced && (chars < 2 || strings.ContainsAny(term, commonHan)):
 		return nil
 	case unspaced:
 		written = term
-	case letters < minTopicChars || strings.ContainsFunc(term, unicode.IsDigit) || len(term) >= maxTermBytes || len(written) > 2*maxTermBytes:
+	case chars < minTopicChars || strings.ContainsFunc(term, unicode.IsDigit) || len(term) >= maxTermBytes || len(written) > 2*maxTermBytes:
 		return nil
 	}
 	stem := cmp.Or(stemOf([]byte(term)), term)

@@ -167,11 +167,11 @@ func bandOf(tx *entity.Tx, born time.Time, least int) *pb.Age {
 // if the user has only grown older.
 func set(tx *entity.Tx, age *pb.Age, born time.Time) {
 	old, _ := user.Ages.Get(tx)
-	posed := age.Band == pb.AgeBand_ADULT && becameAdultEarlier(old, born)
-	if age.Band == pb.AgeBand_ADULT && !posed { // Otherwise it has done its work, and each token would repeat that.
+	falseAge := age.Band == pb.AgeBand_ADULT && becameAdultEarlier(old, born)
+	if age.Band == pb.AgeBand_ADULT && !falseAge { // Otherwise it has done its work, and each token would repeat that.
 		age.MinorUntil = minorUntil(old)
 	}
-	if !posed && old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil && (old.Corrected || !age.Corrected) {
+	if !falseAge && old != nil && old.Band == age.Band && old.EndsAt == age.EndsAt && old.RefusedUntil == age.RefusedUntil && (old.Corrected || !age.Corrected) {
 		return
 	}
 	corrects := age.Corrected
@@ -182,8 +182,8 @@ func set(tx *entity.Tx, age *pb.Age, born time.Time) {
 	} else {
 		tx.CancelTimer(nil, &pb.TurnAgeRequest{})
 	}
-	if posed || old.GetBand() != age.Band {
-		tx.Emit(&pb.AgeChanged{Band: age.Band, Rejudged: posed || tightens(tx, old, age)})
+	if falseAge || old.GetBand() != age.Band {
+		tx.Emit(&pb.AgeChanged{Band: age.Band, Rejudged: falseAge || tightens(tx, old, age)})
 	}
 	if age.RefusedUntil != 0 {
 		tx.Emit(&pb.UserRestricted{})

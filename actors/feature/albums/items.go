@@ -110,16 +110,16 @@ func accept(tx *entity.Tx, album uint64, given []*pb.Album_Item) ([]*pb.AlbumEnt
 
 // minimalItem returns only what the server cannot find out about an item, so that a row has a small bound.
 func minimalItem(item *pb.Album_Item) *pb.Album_Item {
-	picture := func(of *pb.Image) *pb.Image { return &pb.Image{Media: &pb.Media{Ref: of.GetMedia().GetRef()}} }
+	image := func(of *pb.Image) *pb.Image { return &pb.Image{Media: &pb.Media{Ref: of.GetMedia().GetRef()}} }
 	given := item.GetVideo()
 	if given == nil {
-		return &pb.Album_Item{Type: &pb.Album_Item_Image{Image: picture(item.GetImage())}}
+		return &pb.Album_Item{Type: &pb.Album_Item_Image{Image: image(item.GetImage())}}
 	}
-	film := &pb.Video{Media: &pb.Media{Ref: given.Media.GetRef()}, Width: given.Width, Height: given.Height, DurationMs: given.DurationMs}
+	video := &pb.Video{Media: &pb.Media{Ref: given.Media.GetRef()}, Width: given.Width, Height: given.Height, DurationMs: given.DurationMs}
 	if given.Poster != nil {
-		film.Poster = picture(given.Poster)
+		video.Poster = image(given.Poster)
 	}
-	return &pb.Album_Item{Type: &pb.Album_Item_Video{Video: film}}
+	return &pb.Album_Item{Type: &pb.Album_Item_Video{Video: video}}
 }
 
 func validateCaption(text string) error {

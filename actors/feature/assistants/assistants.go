@@ -30,7 +30,7 @@ var Feature = entity.Feature{Name: "assistants", Parts: []entity.Part{
 	entity.After(onMessageRevoked),
 	entity.After(onMessagesExpired),
 	entity.After(onMessageEdited),
-	entity.Query(answering),
+	entity.Query(listOpenAnswers),
 	entity.Query(text),
 	entity.Query(receipt),
 

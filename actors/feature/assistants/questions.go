@@ -154,8 +154,8 @@ func forget(tx *entity.Tx, seq uint64) {
 	}
 }
 
-// answering leaves out nothing that a member does not get anyway: pieces go to all of them, like the message in the end.
-func answering(v *entity.View, _ *pb.AnsweringRequest) (*pb.AnsweringResponse, error) {
+// listOpenAnswers leaves out nothing that a member does not get anyway: pieces go to all of them, like the message in the end.
+func listOpenAnswers(v *entity.View, _ *pb.AnsweringRequest) (*pb.AnsweringResponse, error) {
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}

@@ -94,8 +94,8 @@ func dailyQuota(v entity.Viewer) user.DailyQuota {
 
 func questionsLeft(v entity.Viewer) int {
 	count, _ := questionCounts.Get(v)
-	if ration := dailyQuota(v); ration > 0 {
-		return ration.Remaining(v.Now(), count.GetCountsUntil())
+	if quota := dailyQuota(v); quota > 0 {
+		return quota.Remaining(v.Now(), count.GetCountsUntil())
 	}
 	return 0
 }

@@ -68,8 +68,8 @@ type syncPage struct {
 }
 
 func (s *syncPage) page(resp *pb.SyncResponse, limit int) {
-	const glance = 1 // The query that checks whether a dialog has changed.
-	looked, bytes := min(maxScanned, entity.QueryAsks.Of(s)/(glance+s.pageBudget.asks)-1), 0
+	const summaryAsks = 1 // The query that checks whether a dialog has changed.
+	looked, bytes := min(maxScanned, entity.QueryAsks.Of(s)/(summaryAsks+s.pageBudget.asks)-1), 0
 	for key, d := range user.Dialogs.ScanAfter(s, nil, pb.DialogKey{Conversation: s.after}) {
 		if looked == 0 || len(resp.Dialogs) == limit {
 			resp.More = true
@@ -118,7 +118,7 @@ func (s *syncPage) dialog(id uint64, d *pb.Dialog) *pb.SyncedDialog {
 }
 
 // within reports whether this sync includes a commit.
-func (s *syncPage) within(stamp uint64) bool { return stamp > s.since && stamp <= s.until }
+func (s *syncPage) within(revision uint64) bool { return revision > s.since && revision <= s.until }
 
 func (s *syncPage) changed(id uint64) bool {
 	if s.UnchangedSince(entity.Conversation(s.Self().Tenant, id), s.since) {

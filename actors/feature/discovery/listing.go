@@ -102,10 +102,10 @@ func normalizeTag(tag string) (plain string) {
 
 // prefixes returns those beginnings of a term that have keys, the longest last. A word is looked up by the longest of its own.
 func prefixes(term []byte, unspaced bool) (all []string) {
-	letters := []rune(string(term))
+	runes := []rune(string(term))
 	for _, n := range [...]int{1, 2, 3, 5} {
-		if n <= len(letters) && (n > 1 || unspaced || len(letters) == 1) {
-			all = append(all, string(letters[:n]))
+		if n <= len(runes) && (n > 1 || unspaced || len(runes) == 1) {
+			all = append(all, string(runes[:n]))
 		}
 	}
 	return all
@@ -125,8 +125,8 @@ func (l *listing) has(req *pb.DiscoverRequest) bool {
 // shown returns the part of a result that tribes and channels have.
 func (l *listing) shown() *pb.Discovered {
 	found := &pb.Discovered{Kind: l.kind, Name: l.name, Description: l.text, Tags: l.tags, Area: l.area}
-	if letters := []rune(l.text); len(letters) > shownChars {
-		found.Description = string(letters[:shownChars-1]) + "…"
+	if runes := []rune(l.text); len(runes) > shownChars {
+		found.Description = string(runes[:shownChars-1]) + "…"
 	}
 	return found
 }

@@ -105,11 +105,11 @@ func requireTenantCapacity(v entity.Viewer, bytes uint64) error {
 	for i := range blobIndexDigits {
 		each = append(each, &pb.ShelvedRequest{Shelf: blobIndexName(blobIndexDigits[i:])})
 	}
-	for _, shelf := range entity.AskAll[*pb.ShelvedResponse](v, each) {
-		if shelf.Err != nil {
-			return shelf.Err
+	for _, index := range entity.AskAll[*pb.ShelvedResponse](v, each) {
+		if index.Err != nil {
+			return index.Err
 		}
-		bytes += shelf.Reply.Bytes
+		bytes += index.Reply.Bytes
 	}
 	if bytes > most {
 		return entity.Errorf(entity.TooLarge, "this server has no more room for files; tell those who run it")

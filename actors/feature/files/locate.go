@@ -87,11 +87,11 @@ func find(v *entity.View, req *pb.FindFileRequest) (*pb.LocateFileResponse, erro
 	case awaitsScan(v, f) && !mine:
 		return nil, entity.Errorf(entity.Conflict, "this file is being checked; try again in a moment")
 	}
-	shelf, err := entity.Ask[*pb.ShelvedResponse](v, &pb.ShelvedRequest{Shelf: blobIndexName(f.Content), Content: f.Content})
+	index, err := entity.Ask[*pb.ShelvedResponse](v, &pb.ShelvedRequest{Shelf: blobIndexName(f.Content), Content: f.Content})
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.LocateFileResponse{Object: shelf.Object, Facts: f.Facts}
+	resp := &pb.LocateFileResponse{Object: index.Object, Facts: f.Facts}
 	if resp.Object == "" { // The tell is on its way there.
 		resp.Object = objectOf(v, refOf(v, req.Owner, req.Id))
 	}

@@ -84,10 +84,10 @@ func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, 
 func PendingDeletions(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (all []entity.JournalEntry, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
-		shelf, full := entity.Name(t, blobIndexName(blobIndexDigits[i:])), len(all)+inventoryBatch
-		err = errors.Join(err, in.browse(shelf, func(v *entity.View) {
+		index, full := entity.Name(t, blobIndexName(blobIndexDigits[i:])), len(all)+inventoryBatch
+		err = errors.Join(err, in.browse(index, func(v *entity.View) {
 			for key := range discards.Scan(v, nil) {
-				if all = append(all, entity.JournalEntry{Ref: shelf, Seq: key.Seq}); len(all) == full {
+				if all = append(all, entity.JournalEntry{Ref: index, Seq: key.Seq}); len(all) == full {
 					return
 				}
 			}
@@ -180,14 +180,14 @@ func (in *inventory) owner(ref entity.Ref) error {
 	err := in.pages(ref, func(v *entity.View) (found []Object, more bool) {
 		looked := 0
 		for key, f := range user.Files.ScanAfter(v, nil, last) {
-			shelved := false
+			indexed := false
 			if f.Content != "" {
-				unread = in.browse(blobIndexOf(v, f.Content), func(shelf *entity.View) { shelved = contents.Has(shelf, pb.ShelvedContentKey{Content: f.Content}) })
+				unread = in.browse(blobIndexOf(v, f.Content), func(index *entity.View) { indexed = contents.Has(index, pb.ShelvedContentKey{Content: f.Content}) })
 			}
 			if unread != nil {
 				return nil, false
 			}
-			if !shelved && f.State != pb.OwnFile_REFUSED {
+			if !indexed && f.State != pb.OwnFile_REFUSED {
 				found = append(found, in.object(ref, objectOf(v, refOf(v, ref.ID, key.Id)), objectBytes(f.Facts), f.Content))
 			}
 			if last, looked = key, looked+1; looked == inventoryBatch {

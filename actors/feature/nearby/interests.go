@@ -91,12 +91,12 @@ func common(tags, others []string) (both []string) {
 }
 
 func countAdded(tx *entity.Tx, tags int) error {
-	ration, row := user.DailyQuota(maxAdded.Of(tx)), added.Edit(tx)
+	quota, row := user.DailyQuota(maxAdded.Of(tx)), added.Edit(tx)
 	for range tags {
-		if ration.Exhausted(tx.Now(), row.CountsUntil) {
-			return entity.Errorf(entity.TooLarge, "you can add at most %d interests a day", ration)
+		if quota.Exhausted(tx.Now(), row.CountsUntil) {
+			return entity.Errorf(entity.TooLarge, "you can add at most %d interests a day", quota)
 		}
-		row.CountsUntil = ration.Use(tx.Now(), row.CountsUntil)
+		row.CountsUntil = quota.Use(tx.Now(), row.CountsUntil)
 	}
 	if tags > 0 {
 		added.Put(tx, row)

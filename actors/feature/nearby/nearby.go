@@ -131,11 +131,11 @@ func areaOf(tx *entity.Tx, text string) (geo.Area, error) {
 }
 
 func countShow(tx *entity.Tx) error {
-	ration, row := user.DailyQuota(maxShows.Of(tx)), shows.Edit(tx)
-	if ration.Exhausted(tx.Now(), row.CountsUntil) {
-		return entity.Errorf(entity.TooLarge, "you can show yourself at most %d times a day", ration)
+	quota, row := user.DailyQuota(maxShows.Of(tx)), shows.Edit(tx)
+	if quota.Exhausted(tx.Now(), row.CountsUntil) {
+		return entity.Errorf(entity.TooLarge, "you can show yourself at most %d times a day", quota)
 	}
-	row.CountsUntil = ration.Use(tx.Now(), row.CountsUntil)
+	row.CountsUntil = quota.Use(tx.Now(), row.CountsUntil)
 	shows.Put(tx, row)
 	return nil
 }

@@ -96,13 +96,13 @@ func fill(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsRespons
 
 // fillAfterRun is fill for a page that has met only posts that are not for its reader, up to a seq. Anybody can write thousands of those.
 func fillAfterRun(v *entity.View, reader *conversation.Reader, resp *pb.ListPostsResponse, before uint64, limit int) {
-	sieve, from := conversation.NewPostFilter(v), before-min(before, maxSkippedSeqs)
+	filter, from := conversation.NewPostFilter(v), before-min(before, maxSkippedSeqs)
 	resp.Cursor = ""
 	v.ScanRawMessages(before, func(seq uint64, author uint32, body []byte) bool {
 		switch {
-		case seq < from || sieve.ClassCount() == scanBatch:
+		case seq < from || filter.ClassCount() == scanBatch:
 			resp.Cursor = entity.Cursor(seq + 1)
-		case sieve.Hides(seq, author) || isRevoked(body):
+		case filter.Hides(seq, author) || isRevoked(body):
 			return true
 		default:
 			fill(v, reader, resp, candidates(v, reader.Member() != nil, seq+1), limit, scanBatch)

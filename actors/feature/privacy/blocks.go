@@ -46,11 +46,11 @@ func unblock(tx *entity.Tx, req *pb.UnblockRequest) (*pb.UnblockResponse, error)
 		return &pb.UnblockResponse{}, nil
 	}
 	// A block makes the other person's sessions check all that they watch. It is never refused for that, but to repeat it takes an Unblock.
-	if ration := user.DailyQuota(maxBlocked.Of(tx)); tx.Caller().Key() == "" {
-		if ration.Exhausted(tx.Now(), user.QuotaUsage(tx, unblocks)) {
+	if quota := user.DailyQuota(maxBlocked.Of(tx)); tx.Caller().Key() == "" {
+		if quota.Exhausted(tx.Now(), user.QuotaUsage(tx, unblocks)) {
 			return nil, entity.Errorf(entity.TooLarge, "you have unblocked very many people today; try again later")
 		}
-		user.RecordQuotaUsage(tx, unblocks, ration, 1)
+		user.RecordQuotaUsage(tx, unblocks, quota, 1)
 	}
 	user.Blocked.Delete(tx, pb.BlockedPersonKey{User: other.Number})
 	tx.Emit(&pb.PersonUnblocked{UserId: req.UserId})

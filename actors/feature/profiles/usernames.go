@@ -178,8 +178,8 @@ func isNumber(name string) bool {
 
 func validateStrictName(name string) error {
 	for i, r := range name {
-		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
-		if !letter && (i == 0 || r != '_' && (r < '0' || r > '9')) {
+		isAlpha := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
+		if !isAlpha && (i == 0 || r != '_' && (r < '0' || r > '9')) {
 			return entity.Errorf(entity.Invalid, "a username must begin with a letter from a to z and contain only such letters, digits and underscores")
 		}
 	}

@@ -150,9 +150,9 @@ func oneEmoji(s string) bool {
 	for _, part := range parts {
 		r, size := utf8.DecodeRuneInString(part)
 		tone := part[size:]
-		picture := r == '↔' || r == '↕' || r == '⬛' || within(0x2600, 0x27BF)(r) || within(0x1F300, 0x1FAFF)(r)
-		sign := picture || r != utf8.RuneError && unicode.In(r, unicode.S, unicode.P) && unicode.Is(unicode.Common, r) // Those of a script can be whole phrases.
-		if !sign || len(parts) > 1 && !picture || utf8.RuneCountInString(tone) > 1 || strings.TrimFunc(tone, within(0x1F3FB, 0x1F3FF)) != "" {
+		pictograph := r == '↔' || r == '↕' || r == '⬛' || within(0x2600, 0x27BF)(r) || within(0x1F300, 0x1FAFF)(r)
+		sign := pictograph || r != utf8.RuneError && unicode.In(r, unicode.S, unicode.P) && unicode.Is(unicode.Common, r) // Those of a script can be whole phrases.
+		if !sign || len(parts) > 1 && !pictograph || utf8.RuneCountInString(tone) > 1 || strings.TrimFunc(tone, within(0x1F3FB, 0x1F3FF)) != "" {
 			return false
 		}
 	}

@@ -16,7 +16,7 @@ const missedBytes = 32 << 10
 // req.Since. Commits after req.Until are left for the next sync.
 func missed(v *entity.View, m *pb.Member, req *pb.StateRequest, resp *pb.StateResponse) {
 	resp.Through = lastOf(v, m)
-	last, stamp := v.LastCommitted(resp.Through, req.Until)
+	last, revision := v.LastCommitted(resp.Through, req.Until)
 	v.Events(last+1, resp.Through, false, func(later *entity.Event) bool {
 		resp.Through = later.Seq - 1 // The events in between were deleted.
 		return false
@@ -30,7 +30,7 @@ func missed(v *entity.View, m *pb.Member, req *pb.StateRequest, resp *pb.StateRe
 		return
 	}
 	resp.Hidden = hidden
-	if stamp <= req.Since {
+	if revision <= req.Since {
 		return
 	}
 	c := missedEvents{view: v, reach: conversation.DeliveredReach(v, m), since: req.Since, limit: int(req.Limit), bytes: missedBytes}

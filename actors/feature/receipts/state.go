@@ -55,19 +55,19 @@ func lastAt(v *entity.View, m *pb.Member) int64 {
 // changed reports whether something changed for a member in the commits after since and up to
 // until: an event, their own marker, what they have hidden, or another marker that they can see.
 func changed(v *entity.View, m *pb.Member, since, until uint64) bool {
-	if stamp := marker(v, m.Number).GetStamp(); stamp > since && stamp <= until {
+	if revision := marker(v, m.Number).GetStamp(); revision > since && revision <= until {
 		return true
 	}
 	if hidden, ok := conversation.HiddenBetween(v, m, since, until); len(hidden) > 0 || !ok {
 		return true
 	}
 	if other := conversation.Peer(v, m); other != nil && m.Role != pb.Role_ROLE_UNSPECIFIED && isMarkerVisible(v, other, m) {
-		if stamp := marker(v, other.Number).GetStamp(); stamp > since && stamp <= until {
+		if revision := marker(v, other.Number).GetStamp(); revision > since && revision <= until {
 			return true
 		}
 	}
-	_, stamp := v.LastCommitted(lastOf(v, m), until)
-	return stamp > since
+	_, revision := v.LastCommitted(lastOf(v, m), until)
+	return revision > since
 }
 
 // lastOf returns the last seq that the member may ever see.

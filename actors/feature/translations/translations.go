@@ -44,12 +44,12 @@ func original(v *entity.View, req *pb.OriginalRequest) (*pb.OriginalResponse, er
 	case message.Revoked:
 		return nil, conversation.ErrRevoked(req.Seq)
 	}
-	outlet := conversation.NewEgressFilter(v)
-	if err := outlet.Check(v.Event(req.Seq), message); err != nil {
+	egress := conversation.NewEgressFilter(v)
+	if err := egress.Check(v.Event(req.Seq), message); err != nil {
 		return nil, err
 	}
 	voice := message.Content.GetVoice()
-	return &pb.OriginalResponse{Text: outlet.RedactedText(message.Content), Voice: voice.GetMedia().GetRef(), DurationMs: voice.GetDurationMs()}, nil
+	return &pb.OriginalResponse{Text: egress.RedactedText(message.Content), Voice: voice.GetMedia().GetRef(), DurationMs: voice.GetDurationMs()}, nil
 }
 
 func allowed(v *entity.View, req *pb.TranslationAllowedRequest) (*pb.TranslationAllowedResponse, error) {
@@ -74,17 +74,17 @@ func spend(tx *entity.Tx, req *pb.SpendTranslationRequest) (*pb.SpendTranslation
 		key.Kind, most, unit = 1, secondsPerDay.Of(tx), "seconds of voice transcribed"
 	}
 	row, counts := quotas.Get(tx, key)
-	ration, amount := user.DailyQuota(most), int(req.Amount)
+	quota, amount := user.DailyQuota(most), int(req.Amount)
 	if req.Back {
 		if counts {
-			quotas.Put(tx, key, &pb.TranslationQuota{Until: max(ration.UseMany(tx.Now(), row.Until, -amount), tx.Now().UnixMilli())})
+			quotas.Put(tx, key, &pb.TranslationQuota{Until: max(quota.UseMany(tx.Now(), row.Until, -amount), tx.Now().UnixMilli())})
 		}
 		return &pb.SpendTranslationResponse{}, nil
 	}
 	if err := requireConsent(tx, req.Voice); err != nil {
 		return nil, err
 	}
-	until := ration.UseMany(tx.Now(), row.GetUntil(), amount)
+	until := quota.UseMany(tx.Now(), row.GetUntil(), amount)
 	if until > tx.Now().Add(24*time.Hour).UnixMilli() {
 		return nil, entity.Errorf(entity.TooLarge, "you can have %d %s in a day; try again later", most, unit)
 	}

@@ -63,9 +63,9 @@ const checkMarks = "✓✔✅☑🗸🗹"
 func skeleton(name string) string {
 	name = norm.NFKC.String(strings.Map(withoutTiny, name))
 	name = strings.ToUpper(confusables.Skeleton(strings.ToUpper(latinize(strings.Map(text.Simplify, name)))))
-	spelled, last := strings.ContainsFunc(name, isLetterOrDigit), rune(0)
+	spelled, last := strings.ContainsFunc(name, isAlphanumeric), rune(0)
 	name = strings.Map(func(r rune) rune {
-		if !isLetterOrDigit(r) && !isVowelOf(last, r) && r != '+' && (spelled || !isPictograph(r)) { // C++ is not C.
+		if !isAlphanumeric(r) && !isVowelOf(last, r) && r != '+' && (spelled || !isPictograph(r)) { // C++ is not C.
 			return -1
 		}
 		last = r
@@ -82,7 +82,7 @@ func withoutTiny(r rune) rune {
 	return r
 }
 
-func isLetterOrDigit(r rune) bool {
+func isAlphanumeric(r rune) bool {
 	return unicode.In(r, unicode.L, unicode.N) && !unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r)
 }
 

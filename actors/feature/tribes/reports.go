@@ -179,10 +179,10 @@ func copyOfPage(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 }
 
 // profileSnapshot completes a case about a whole tribe or page. Its copy is a post with a picture, which may be nil, and a paragraph for each text.
-func profileSnapshot(about *pb.ReportCase, picture *pb.Image, texts ...string) *pb.QuoteReportedResponse {
+func profileSnapshot(about *pb.ReportCase, image *pb.Image, texts ...string) *pb.QuoteReportedResponse {
 	post := &pb.Post{Text: &pb.Text{Text: strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), "\n\n")}}
-	if picture != nil {
-		post.Items = []*pb.Album_Item{{Type: &pb.Album_Item_Image{Image: picture}}}
+	if image != nil {
+		post.Items = []*pb.Album_Item{{Type: &pb.Album_Item_Image{Image: image}}}
 	}
 	content := &pb.Content{Type: &pb.Content_Post{Post: post}}
 	about.Refs = conversation.Files(content)
@@ -248,8 +248,8 @@ func copyOfItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.QuoteReportedRespons
 		return nil, err
 	}
 	content := conversation.ContentOf(entry.Item.CloneVT())
-	if film := content.GetVideo(); film != nil {
-		film.Caption = entry.Caption
+	if video := content.GetVideo(); video != nil {
+		video.Caption = entry.Caption
 	} else {
 		content.GetImage().Caption = entry.Caption
 	}
@@ -283,10 +283,10 @@ func objectOf(v entity.Viewer, found *pb.QuoteReportedResponse, reason pb.CaseRe
 // The rest runs on users.
 
 func mayReport(v *entity.View, req *pb.MaySendReportRequest) (*pb.MaySendReportResponse, error) {
-	ration, _ := reportQuotas.Get(v)
+	quota, _ := reportQuotas.Get(v)
 	return &pb.MaySendReportResponse{
 		Repeated: sentReports.Has(v, pb.SentReportKey{Object: req.Object}),
-		UsedUp:   user.DailyQuota(maxReports.Of(v)).Exhausted(v.Now(), ration.GetCountsUntil()),
+		UsedUp:   user.DailyQuota(maxReports.Of(v)).Exhausted(v.Now(), quota.GetCountsUntil()),
 	}, nil
 }
 
@@ -295,9 +295,9 @@ func reported(tx *entity.Tx, req *pb.ReportSentRequest) (*pb.ReportSentResponse,
 		return nil, err
 	}
 	user.AddDataLocation(tx, entity.Conversation(tx.Self().Tenant, req.Report.ConversationId))
-	ration, row := reportQuotas.Edit(tx), req.Report.CloneVT()
-	ration.CountsUntil, row.At = user.DailyQuota(maxReports.Of(tx)).Use(tx.Now(), ration.CountsUntil), tx.Now().UnixMilli()
-	reportQuotas.Put(tx, ration)
+	quota, row := reportQuotas.Edit(tx), req.Report.CloneVT()
+	quota.CountsUntil, row.At = user.DailyQuota(maxReports.Of(tx)).Use(tx.Now(), quota.CountsUntil), tx.Now().UnixMilli()
+	reportQuotas.Put(tx, quota)
 	sentReports.Put(tx, pb.SentReportKey{Object: req.Object}, row)
 	return &pb.ReportSentResponse{}, nil
 }

@@ -308,12 +308,12 @@ func setCover(tx *entity.Tx, t *pb.Tribe, ref string) error {
 	if !conversation.IsFile(ref) {
 		return entity.Errorf(entity.Invalid, "the cover must be a picture that you have uploaded to this server")
 	}
-	picture, err := conversation.AcceptContent(tx, &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: ref}}}}, nil)
+	image, err := conversation.AcceptContent(tx, &pb.Content{Type: &pb.Content_Image{Image: &pb.Image{Media: &pb.Media{Ref: ref}}}}, nil)
 	if err != nil {
 		return err
 	}
 	me, _ := conversation.Member(tx, tx.Caller().User)
-	t.Cover, t.CoverBy = picture.GetImage(), me.GetNumber()
+	t.Cover, t.CoverBy = image.GetImage(), me.GetNumber()
 	tx.Continue(&pb.ReserveFilesRequest{Cover: ref})
 	return nil
 }
