@@ -17,7 +17,7 @@ import (
 
 const (
 	// MinResidents is the least number of people who live in an area that is smaller than a district. What hides
-	// somebody is doors, and not other users: four false accounts would make a crowd of five.
+	// somebody is residents, and not other users: four false accounts would make a crowd of five.
 	MinResidents = 1000
 	// minSquareKm is the size of the smallest hexagon of the resolution Finest. Only the pentagons are smaller.
 	minSquareKm = 0.44
@@ -99,7 +99,7 @@ func (c *Census) AddTown(people float64, at Point) {
 var ErrEmptyCensus = errors.New("nobody lives there")
 
 // Validate returns an error if the lines of a census cannot be where their people live. A map from it would call
-// cells crowded in which few have their door.
+// cells crowded in which few people live.
 func (c *Census) Validate() error {
 	all, most := 0.0, maxCellPopulation*max(1, c.side*c.side/1e6)
 	for _, a := range slices.Sorted(maps.Keys(c.cells)) {

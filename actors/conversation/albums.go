@@ -93,7 +93,7 @@ func ErrAlbumItemNotFound() error {
 	return entity.Errorf(entity.NotFound, "there is no such item in this album")
 }
 
-// ContentOf returns a picture or a film as the content of a message.
+// ContentOf returns an image or a video as the content of a message.
 func ContentOf(item *pb.Album_Item) *pb.Content {
 	if video := item.GetVideo(); video != nil {
 		return &pb.Content{Type: &pb.Content_Video{Video: video}}

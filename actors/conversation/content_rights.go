@@ -75,7 +75,7 @@ func rightsForFiles(all []fileSlot) (needs Rights) {
 			needs |= NewRights(pb.Right_SEND_VOICE)
 		case *pb.File:
 			needs |= NewRights(pb.Right_SEND_FILES)
-		default: // A sticker, or the picture of a link.
+		default: // A sticker, or the image of a link.
 			if s.media != nil {
 				needs |= NewRights(pb.Right_SEND_PICTURES)
 			}

@@ -22,7 +22,7 @@ const (
 	FilePrefix = "kith-"
 	// maxAlbum bounds the items of an album. 10, as in Telegram.
 	maxAlbum = 10
-	// maxPostItems bounds the pictures and films of a post: three rows of three.
+	// maxPostItems bounds the images and videos of a post: three rows of three.
 	maxPostItems = 9
 	// maxWaveform bounds the loudnesses of a voice message: more than a screen has room for.
 	maxWaveform = 256
@@ -156,7 +156,7 @@ func slotsOfItems(items []*pb.Album_Item) (all []fileSlot) {
 	return all
 }
 
-// visualSlots returns the slots of a picture or of a film.
+// visualSlots returns the slots of an image or of a video.
 func visualSlots(image *pb.Image, video *pb.Video) []fileSlot {
 	if video == nil {
 		return []fileSlot{{image.GetMedia(), image}}
@@ -172,7 +172,7 @@ func (s fileSlot) fill(f *pb.OwnFile) error {
 	case *pb.File:
 		in.Name = SanitizeFileName(cmp.Or(in.Name, f.Name))
 		return nil
-	case *pb.Voice: // Browsers record sound in the formats of films.
+	case *pb.Voice: // Browsers record sound in the formats of videos.
 		return requireKind(facts.Kind == pb.FileFacts_SOUND || facts.Kind == pb.FileFacts_FILM, "sound")
 	case *pb.Video:
 		if in.Width == 0 || in.Height == 0 {
@@ -211,7 +211,7 @@ func requireKind(is bool, noun string) error {
 }
 
 // SanitizeFileName returns a name that is safe to save a file under: without folders, and without the invisible
-// characters that make "photo\u202egpj.exe" look like a picture. A long one loses its beginning.
+// characters that make "photo\u202egpj.exe" look like an image. A long one loses its beginning.
 func SanitizeFileName(name string) string {
 	name = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
@@ -230,7 +230,7 @@ func validateImage(p *policy.Policy, image *pb.Image) error {
 	return firstError(validateMedia(image.GetMedia()), validateCaption(p, image.GetCaption()))
 }
 
-// validatePart checks a picture that is a part of something else.
+// validatePart checks an image that is a part of something else.
 func validatePart(image *pb.Image) error {
 	if image.Once || image.Caption != "" {
 		return entity.Errorf(entity.Invalid, "a poster or a picture of an album has no caption, and cannot open once")

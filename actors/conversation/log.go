@@ -143,7 +143,7 @@ var audienceCache = entity.NewDerived(CurrentMembers, func(v entity.Viewer) cach
 })
 
 // Message returns the message at seq, if the caller may see it, as it is now. If it was
-// revoked, it has no content and ErrRevoked is set; if it was edited after the caller left, it
+// revoked, it has no content and Revoked is set; if it was edited after the caller left, it
 // has no content either. If the caller may not see it, the error is the same as if there
 // were none.
 func Message(v entity.Viewer, seq uint64) (*entity.Event, *pb.MessageSent, error) {

@@ -65,7 +65,7 @@ func addMembers(tx *entity.Tx, said entity.Message, role pb.Role, how pb.Admissi
 }
 
 // OnTribeJoin declares what runs after people have entered a tribe or one of its groups. It can refuse them. A hook
-// would not do: there are many doors, and large conversations have no events for joins.
+// would not do: there are many ways to join, and large conversations have no events for joins.
 func OnTribeJoin(entered func(tx *entity.Tx, users []string, by uint32) error) entity.Part {
 	return entity.Define("tribes", tribeJoinHook(entered))
 }

@@ -11,7 +11,7 @@ import (
 
 // A post is a message of a tribe or of a page. It is in the log like any other, so files, polls, edits, exports and
 // erasure work for it, too. But a membership does not say who may read it. A Reader decides that at each reading: it
-// is a part of the conversation's Reach, which every door uses.
+// is a part of the conversation's Reach, which every read path uses.
 
 // Like is the reaction that counts as a like: the red heart as keyboards send it.
 const Like = "\u2764\ufe0f"
@@ -74,7 +74,7 @@ func ScanWindowStart(v entity.Viewer, before uint64) uint64 {
 	return 0
 }
 
-// DeliveredReach is the caller's Reach without the messages that are veiled. It asks nobody, so a list of dialogs costs the same
+// DeliveredReach is the caller's Reach without the messages that are delivered as stubs. It asks nobody, so a list of dialogs costs the same
 // with tribes in it, and no device is given a post that it would have to delete after a block.
 func DeliveredReach(v *entity.View, m *pb.Member) entity.ReadScope {
 	reach := ownReach(v, m)
@@ -321,7 +321,7 @@ func (r *Reader) hides(seq uint64) bool {
 	}
 	e := r.v.Event(seq)
 	if !isMessage(e) {
-		return false // It may name the seq of a post, but no person and no words: see veil.
+		return false // It may name the seq of a post, but no person and no words: see stubMode.
 	}
 	return r.hidesPost(e)
 }

@@ -88,7 +88,7 @@ func EditMember(tx *entity.Tx, user string, edit func(*pb.Member)) {
 }
 
 // NotifyRightsChanged lets the devices of a member know that their rights have changed. It is no event, because others must not
-// see it. Their marker gets a new stamp, by which a sync finds the dialog.
+// see it. Their marker gets a new revision, by which a sync finds the dialog.
 func NotifyRightsChanged(tx *entity.Tx, m *pb.Member) {
 	if isCurrent(m) {
 		key := pb.MarkerKey{Member: m.Number}

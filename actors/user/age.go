@@ -9,7 +9,7 @@ import (
 	"kith/actors/policy"
 )
 
-// What is known about the age of the user, who doubts it, and who has posed as a minor to them. Only the
+// What is known about the age of the user, who doubts it, and who has given a false age to them. Only the
 // feature ages writes these.
 var (
 	Ages           = entity.OneRow[pb.Age]()

@@ -109,7 +109,7 @@ func MayKnowWhere(v *entity.View, other entity.Caller) bool {
 	return May(v, Requester{Caller: other, Acquainted: acquainted}, pb.Act_SEE_NEARBY).Allowed
 }
 
-// gaveFalseAge reports whether the user is a minor to whom somebody has posed as one. Then nothing lets them
+// gaveFalseAge reports whether the user is a minor to whom somebody has falsely claimed to be one. Then nothing lets them
 // through, except a new friendship, for which only the minor can ask. To delete contacts and exceptions would not be
 // enough: an address book brings a contact back, and a rule that a minor has opened names nobody.
 func gaveFalseAge(v entity.Viewer, other entity.Caller) bool {
@@ -119,7 +119,7 @@ func gaveFalseAge(v entity.Viewer, other entity.Caller) bool {
 	return !inAudience(v, Requester{Caller: other, IgnoreAutoAccepted: true}, pb.Audience_FRIENDS)
 }
 
-// usesAvatarRule reports whether the rule for the picture decides about an act.
+// usesAvatarRule reports whether the rule for the image decides about an act.
 func usesAvatarRule(act pb.Act, rule *pb.PrivacyRule) bool {
 	return act == pb.Act_SEE_BIO && rule.GetAudience() == pb.Audience_AUDIENCE_UNSPECIFIED
 }

@@ -14,7 +14,7 @@ import (
 // is charged to the following days.
 type DailyQuota int
 
-// maxQuotaDebt is how far ahead a ration can be used. A row with a later time was written by a wrong clock.
+// maxQuotaDebt is how far ahead a daily quota can be used. A row with a later time was written by a wrong clock.
 const maxQuotaDebt = 30 * day
 
 // Exhausted reports whether once more would be too often.
@@ -40,7 +40,7 @@ func (r DailyQuota) UseMany(now time.Time, until int64, n int) int64 {
 	return min(until+day.Milliseconds()*int64(n)/int64(r), latest)
 }
 
-// SpendQuota runs on a conversation. It takes n from the caller's daily ration of some name, unless that is used up; the
+// SpendQuota runs on a conversation. It takes n from the caller's daily quota of some name, unless that is used up; the
 // call that exceeds it is the last one. An app does what it likes.
 func SpendQuota(tx *entity.Tx, name string, r DailyQuota, n int) (ok bool, err error) {
 	if n == 0 || tx.Caller().Key() != "" {
@@ -56,13 +56,13 @@ func SpendQuota(tx *entity.Tx, name string, r DailyQuota, n int) (ok bool, err e
 
 var quotaUsage = entity.TableBy[pb.SpentRationKey]()
 
-// QuotaUsage runs on a person, and returns the time that their ration of some name has stored.
+// QuotaUsage runs on a person, and returns the time that their daily quota of some name has stored.
 func QuotaUsage(v entity.Viewer, name string) (until int64) {
 	row, _ := quotaUsage.Get(v, pb.SpentRationKey{Name: name})
 	return row.GetCountsUntil()
 }
 
-// RecordQuotaUsage runs on a person, and takes n from their ration of some name.
+// RecordQuotaUsage runs on a person, and takes n from their daily quota of some name.
 func RecordQuotaUsage(tx *entity.Tx, name string, r DailyQuota, n int) {
 	quotaUsage.Put(tx, pb.SpentRationKey{Name: name}, &pb.SpentRation{CountsUntil: r.UseMany(tx.Now(), QuotaUsage(tx, name), n)})
 }

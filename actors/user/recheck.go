@@ -10,7 +10,7 @@ import (
 // A feature that ties two people together does two things about wrong ages. After an AgeChanged that is
 // Rejudged, it passes all with whom the user has such a tie to Recheck. Before a RejudgeRequest, it ends its
 // ties with those whom FailingRecheck returns, no matter which feature has named them. What only allows something to
-// somebody, such as a contact, needs neither: May lets nobody through who has posed to the user.
+// somebody, such as a contact, needs neither: May lets nobody through who has given a false age to the user.
 
 // RecheckBatch is the number of people in one request. Each takes up to 30 rows and five tells.
 const RecheckBatch = 25
@@ -27,7 +27,7 @@ func Recheck(tx *entity.Tx, whose entity.Ref, people []string) {
 }
 
 // FailingRecheck returns those people of a request who lose a tie with the user that begins with an act. Only a minor
-// parts with anybody: with whoever has posed as a minor, and with whoever they have not chosen and would not
+// parts with anybody: with whoever has falsely claimed to be a minor, and with whoever they have not chosen and would not
 // hear of now. A friend whom a rule has let in counts as none, so the order in which ties end does not matter.
 func FailingRecheck(v entity.Viewer, req *pb.RejudgeRequest, act pb.Act) []string {
 	if !IsMinor(v) || IsErased(v) {

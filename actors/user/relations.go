@@ -6,10 +6,10 @@ import (
 )
 
 // A contact and an exception allow something to a user id, and must end when the person who has it is
-// erased, as must the note that they have posed. So for as long as there is one, each of the two has a
+// erased, as must the note that they have given a false age. So for as long as there is one, each of the two has a
 // trace of the other: a tie. No method shows it, and no event says that it has changed.
 
-// SyncRelation must be called after the user's contacts, exceptions or posers have changed for the person with a
+// SyncRelation must be called after the user's contacts, exceptions or false-age records have changed for the person with a
 // user number. It sends at most one tell.
 func SyncRelation(tx *entity.Tx, other uint64) {
 	now := grantsPrivilege(tx, other)

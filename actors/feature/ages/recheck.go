@@ -9,7 +9,7 @@ import (
 )
 
 // tightens reports whether a new age forbids something that the old one has allowed: to others, if the
-// user is younger than was known, or to the user, if they are an adult who has posed as a minor.
+// user is younger than was known, or to the user, if they are an adult who has falsely claimed to be a minor.
 func tightens(tx *entity.Tx, old, age *pb.Age) bool {
 	switch {
 	case old == nil || old.Band == pb.AgeBand_ADULT:
@@ -40,7 +40,7 @@ func becameAdultEarlier(known *pb.Age, born time.Time) bool {
 }
 
 // recheck passes the ties of an adult on to the other people, of whom only minors do anything. On a minor,
-// the hooks of the features have ended the ties (see user.FailingRecheck), and it notes who has posed.
+// the hooks of the features have ended the ties (see user.FailingRecheck), and it notes who has given a false age.
 func recheck(tx *entity.Tx, req *pb.RejudgeRequest) (*pb.RejudgeResponse, error) {
 	for _, id := range req.People {
 		switch other := entity.User(tx.Self().Tenant, id); {
@@ -55,7 +55,7 @@ func recheck(tx *entity.Tx, req *pb.RejudgeRequest) (*pb.RejudgeResponse, error)
 	return &pb.RejudgeResponse{}, nil
 }
 
-// reportFalseAge tells somebody that the user has posed, unless the user is a minor.
+// reportFalseAge tells somebody that the user has given a false age, unless the user is a minor.
 func reportFalseAge(tx *entity.Tx, to entity.Ref) {
 	if account, here := user.Accounts.Get(tx); here && !user.IsMinor(tx) {
 		tx.Tell(to, &pb.RejudgeRequest{People: []string{account.UserId}, Posed: true})
@@ -91,7 +91,7 @@ func recheckPrivileges(tx *entity.Tx, req *pb.ReviewFavouringRequest) (*pb.Revie
 	return &pb.ReviewFavouringResponse{}, nil
 }
 
-// beforeForgetRelation makes the next person with the id of a poser an ordinary stranger.
+// beforeForgetRelation makes the next person with the id of an adult with a false age an ordinary stranger.
 func beforeForgetRelation(tx *entity.Tx, req *pb.ForgetRelativeRequest) error {
 	if key := (pb.PoserKey{User: req.User}); user.FalseAgeAdults.Has(tx, key) {
 		user.FalseAgeAdults.Delete(tx, key)

@@ -227,7 +227,7 @@ func check(v *entity.View, report func(sentence string)) {
 		}
 		for item, entry := range conversation.AlbumEntries.Scan(v, pb.AlbumEntryBySeq(key.Seq)) {
 			if item.Id > row.LastId || entry.Hidden && entry.PleadedAt == 0 {
-				report(fmt.Sprintf("item %d of album %d has an id that was not given, or is hidden without a plea", item.Id, key.Seq))
+				report(fmt.Sprintf("item %d of album %d has an id that was not given, or is hidden without a removal request", item.Id, key.Seq))
 			}
 		}
 	}

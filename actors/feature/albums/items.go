@@ -242,7 +242,7 @@ func banFile(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry) {
 	}
 }
 
-// removeItem deletes an item, and ends the pleas about it.
+// removeItem deletes an item, and ends the removal requests about it.
 func removeItem(tx *entity.Tx, key pb.AlbumEntryKey, entry *pb.AlbumEntry, state pb.RemovalPlea_State) {
 	conversation.ReserveFiles(tx, deleteEntry(tx, key, entry), true)
 	resolveRequests(tx, key, state)
@@ -265,7 +265,7 @@ func beforeRemove(tx *entity.Tx, req *pb.RemoveRequest) error {
 	return nil
 }
 
-// sweepPage removes items from one album at most, so that it tells no more people than one album has pleas.
+// sweepPage removes items from one album at most, so that it tells no more people than one album has removal requests.
 func sweepPage(tx *entity.Tx, req *pb.SweepAlbumsRequest) (*pb.SweepAlbumsResponse, error) {
 	var refs []string
 	last, looked, removed := pb.AlbumEntryKey{Seq: req.Seq, Id: req.ItemId}, 0, 0

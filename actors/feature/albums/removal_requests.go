@@ -12,19 +12,19 @@ import (
 	"kith/actors/user"
 )
 
-// Nobody can check who is in a picture, and anybody can make accounts. So a plea is believed at once, but only a few
+// Nobody can check who is in an image, and anybody can make accounts. So a removal request is believed at once, but only a few
 // of them: the others wait for a person to decide.
 
 var removalRequestTimeout = policy.NewDuration("plea_wait", 7*24*time.Hour, policy.Setting[time.Duration]{Min: time.Hour, Max: 30 * 24 * time.Hour,
 	About: "is how long somebody who wants a picture of them removed from an album waits for an answer. 7 d: most people look in once a week."})
 
 const (
-	// maxHiddenPerRequester bounds the items of an album that the pleas of one person hide, apart from those that somebody has then removed.
+	// maxHiddenPerRequester bounds the items of an album that the removal requests of one person hide, apart from those that somebody has then removed.
 	maxHiddenPerRequester = 5
-	// hiddenShareDivisor says that all pleas together hide or remove a quarter of an album, and at least one item. Of what
+	// hiddenShareDivisor says that all removal requests together hide or remove a quarter of an album, and at least one item. Of what
 	// one person has added they take a quarter, or maxHiddenPerRequester: otherwise a troll could pad an album to make its quarter larger.
 	hiddenShareDivisor = 4
-	// maxRequestsPerUser bounds the pleas of one person in an album, and maxRemovalRequests those of all, which each reading scans: see evictRequest.
+	// maxRequestsPerUser bounds the removal requests of one person in an album, and maxRemovalRequests those of all, which each reading scans: see evictRequest.
 	maxRequestsPerUser = 30
 	maxRemovalRequests = 300
 )
@@ -64,7 +64,7 @@ func requestRemoval(tx *entity.Tx, req *pb.PleadRequest) (*pb.PleadResponse, err
 	return &pb.PleadResponse{Plea: &pb.OwnPlea{ItemId: key.Id, At: request.At, Hidden: hides}}, nil
 }
 
-// hidesImmediately reports whether one more plea of the caller hides its item.
+// hidesImmediately reports whether one more removal request of the caller hides its item.
 func (a album) hidesImmediately(tx *entity.Tx, entry *pb.AlbumEntry) (bool, error) {
 	all, theirs, hid := 0, 0, 0
 	for key, request := range removalRequests.Scan(tx, pb.RemovalPleaBySeq(a.post.Seq)) {
@@ -92,8 +92,8 @@ func (a album) hidesImmediately(tx *entity.Tx, entry *pb.AlbumEntry) (bool, erro
 	return hid < maxHiddenPerRequester && whole.mayGrow(1) && uploader.mayGrow(maxHiddenPerRequester), nil
 }
 
-// evictRequest deletes a plea of whoever has most, if that leaves them more than the caller has, and reports whether it has. So
-// a few accounts cannot use up an album. A plea that has hidden something stays, because it counts against maxHiddenPerRequester.
+// evictRequest deletes a removal request of whoever has most, if that leaves them more than the caller has, and reports whether it has. So
+// a few accounts cannot use up an album. A removal request that has hidden something stays, because it counts against maxHiddenPerRequester.
 func (a album) evictRequest(tx *entity.Tx, ofCaller int) bool {
 	var spare []pb.RemovalPleaKey
 	of := map[uint64]int{}
@@ -124,16 +124,16 @@ func (l *hiddenShare) count(gone bool) {
 
 func (l *hiddenShare) mayGrow(least int) bool { return l.gone < max(least, l.all/hiddenShareDivisor) }
 
-// canResolve reports whether the caller can answer a plea about an item.
+// canResolve reports whether the caller can answer a removal request about an item.
 func (a album) canResolve(entry *pb.AlbumEntry) bool { return a.IsUploader(entry) || a.Moderates }
 
-// resolvers returns the user ids of those who are told of a plea.
+// resolvers returns the user ids of those who are told of a removal request.
 func (a album) resolvers(tx *entity.Tx, entry *pb.AlbumEntry) []string {
 	they := []string{conversation.Name(tx, entry.By)}
 	if conversation.IsRestrictedPost(tx, a.post.Seq) { // It has no moderators.
 		return they
 	}
-	if _, here := conversation.Member(tx, tx.Caller().User); !here { // A visitor may be blocked. To ask would show who has pleaded.
+	if _, here := conversation.Member(tx, tx.Caller().User); !here { // A visitor may be blocked. To ask would show who has requested the removal.
 		return they
 	}
 	for _, m := range conversation.ModeratorsToNotify(tx, pb.Right_DELETE_MESSAGES, they[0]) {
@@ -146,7 +146,7 @@ func notify(tx *entity.Tx, userID string, seq uint64, why pb.PostNotice_Why) {
 	conversation.Notify(tx, &pb.NotifyOfPostRequest{UserId: userID, Seq: seq, Why: why})
 }
 
-// noteRemovalRequest runs on whoever has pleaded, who need not be a member.
+// noteRemovalRequest runs on whoever has requested the removal, who need not be a member.
 func noteRemovalRequest(tx *entity.Tx, req *pb.PleadedRequest) (*pb.PleadedResponse, error) {
 	if err := user.Claim(tx, tx.Caller().User); err != nil {
 		return nil, err
@@ -177,7 +177,7 @@ func unhide(tx *entity.Tx, key pb.AlbumEntryKey) {
 	conversation.AlbumEntries.Put(tx, key, entry)
 }
 
-// resolveRequests ends the pleas about an item that has changed, and tells everybody.
+// resolveRequests ends the removal requests about an item that has changed, and tells everybody.
 func resolveRequests(tx *entity.Tx, item pb.AlbumEntryKey, state pb.RemovalPlea_State) {
 	closeRequests(tx, item, state)
 	tx.EmitAnonymous(&pb.AlbumChanged{Seq: item.Seq})
@@ -220,7 +220,7 @@ func expireRemovalRequests(tx *entity.Tx, req *pb.PleasLapseRequest) (*pb.PleasL
 	return &pb.PleasLapseResponse{}, nil
 }
 
-// outcome returns a plea for the person who has made it. The item may have gone in another way since.
+// outcome returns a removal request for the person who has made it. The item may have gone in another way since.
 func outcome(id uint64, request *pb.RemovalPlea, all []item) *pb.OwnPlea {
 	own := &pb.OwnPlea{ItemId: id, State: request.State, At: request.At}
 	switch i := slices.IndexFunc(all, func(one item) bool { return one.id == id }); {

@@ -165,7 +165,7 @@ func abort(tx *entity.Tx, req *pb.CutAnswerRequest) (*pb.CutAnswerResponse, erro
 	return &pb.CutAnswerResponse{}, nil
 }
 
-// retryStalled makes an answer end whatever happens to the follower: after a crash, it gets the question again.
+// retryStalled makes an answer end whatever happens to the consumer: after a crash, it gets the question again.
 func retryStalled(tx *entity.Tx, req *pb.NudgeAnswerRequest) (*pb.NudgeAnswerResponse, error) {
 	if !checkOpen(tx, req.Question) {
 		return &pb.NudgeAnswerResponse{}, nil

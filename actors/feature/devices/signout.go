@@ -10,14 +10,14 @@ import (
 
 // Tokens may be signed by the app's own server, so Kith cannot withdraw them. Instead, it stores
 // when a device was signed out, and refuses tokens of that device that were issued up to that
-// second. Such tokens are called dead. The gateway calls Devices.Connect before a device can
+// second. Such tokens are called revoked. The gateway calls Devices.Connect before a device can
 // do anything. The unit is seconds because most tokens contain their issue time in seconds.
 
 // freshTokenSeconds is the maximum age, in seconds, of a token that was issued for the current
 // connection.
 const freshTokenSeconds = 60
 
-// signOut makes all tokens dead that a device has now. The gateway receives the event, and
+// signOut makes all tokens invalid that a device has now. The gateway receives the event, and
 // closes the connections of the device.
 func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResponse, error) {
 	if err := user.RequireSelf(tx); err != nil {
@@ -44,7 +44,7 @@ func signOut(tx *entity.Tx, req *pb.SignOutDeviceRequest) (*pb.SignOutDeviceResp
 	return resp, nil
 }
 
-// onAccountErased makes all tokens dead that the user has. The gateway receives the event, and closes the
+// onAccountErased makes all tokens invalid that the user has. The gateway receives the event, and closes the
 // connections of all devices.
 func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	dead := user.SignedOut.Edit(tx)
@@ -54,7 +54,7 @@ func onAccountErased(tx *entity.Tx, _ *pb.AccountErased) error {
 	return nil
 }
 
-// requireUnrevoked returns an error if the caller's token is dead. issued is the second in which
+// requireUnrevoked returns an error if the caller's token is revoked. issued is the second in which
 // the token was issued, or 0 if the token does not contain it. The error code Expired tells
 // the client that it can connect with a new token.
 func requireUnrevoked(tx *entity.Tx, issued int64) error {

@@ -17,8 +17,8 @@ const (
 	defaultEvents = 20
 )
 
-// sync misses nothing and repeats nothing, because later commits have larger stamps. The first
-// page stores the stamp of the last commit in the token. All pages return only the changes up
+// sync misses nothing and repeats nothing, because later commits have larger revisions. The first
+// page stores the revision of the last commit in the token. All pages return only the changes up
 // to this commit, and the next sync begins after it.
 func sync(v *entity.View, req *pb.SyncRequest) (*pb.SyncResponse, error) {
 	if err := user.RequireSelf(v); err != nil {

@@ -16,7 +16,7 @@ import (
 // Clients receive it encrypted, and never the same text twice. Revisions count the commits of the
 // whole server, so on a quiet server they would reveal whether a recipient has blocked the caller.
 type syncToken struct {
-	incarnation         uint64 // identifies the data to which the stamps belong
+	incarnation         uint64 // identifies the data to which the revisions belong
 	since, until, after uint64
 }
 

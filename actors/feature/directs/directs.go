@@ -118,7 +118,7 @@ func errRefused() error {
 }
 
 // sideOf returns the side that somebody has for the caller. Their answer may be some milliseconds
-// old. If they have blocked or unblocked the caller since then, the door is newer.
+// old. If they have blocked or unblocked the caller since then, the access row is newer.
 func sideOf(tx *entity.Tx, other string, said *pb.ApproachDirectResponse) pb.Side {
 	access, _ := accessRows.Get(tx, accessKey(tx, other))
 	side := said.Side

@@ -11,13 +11,13 @@ import (
 	"kith/actors/policy"
 )
 
-// The directory is divided by what is listed, and not by words: a change is then one tell instead of one for each word, a shelf
-// can compare several keys itself, and no word makes a shelf busy. A search reads all shelves, and waits for none of them.
+// The directory is divided by what is listed, and not by words: a change is then one tell instead of one for each word, a shard
+// can compare several keys itself, and no word makes a shard busy. A search reads all shards, and waits for none of them.
 
 const (
 	// directoryShards is their number. Entries would have to move if it changed.
 	directoryShards = 16
-	// maxScanned bounds the entries of one kind that a search looks at on one shelf.
+	// maxScanned bounds the entries of one kind that a search looks at on one shard.
 	maxScanned = 64
 	// rankShift is where the rank begins in a place. The bits below it are the number of the entry.
 	rankShift = 56
@@ -129,7 +129,7 @@ func scanDirectory(v *entity.View, req *pb.LookOnShelfRequest) (*pb.LookOnShelfR
 	return resp, nil
 }
 
-// check compares the lists of a shelf with its entries.
+// check compares the lists of a shard with its entries.
 func check(v *entity.View, report func(sentence string)) {
 	rows := 0
 	for key, entry := range entries.Scan(v, nil) {

@@ -156,7 +156,7 @@ func pageOf(v *entity.View, s *query, kinds []pb.Discovered_Kind, after uint64) 
 	return resp
 }
 
-// hitsOf returns the first hits of all shelves after a place, and the place after which there may be more, or 0.
+// hitsOf returns the first hits of all shards after a place, and the place after which there may be more, or 0.
 func hitsOf(v *entity.View, s *query, kinds []pb.Discovered_Kind, after uint64, limit int) (hits []*pb.ShelfHit, through uint64) {
 	var each []*pb.ShelfKeys
 	for _, kind := range kinds {
@@ -164,12 +164,12 @@ func hitsOf(v *entity.View, s *query, kinds []pb.Discovered_Kind, after uint64, 
 	}
 	end, byTime := uint64(math.MaxUint64), s.GetKind() == pb.Discovered_GATHERING
 	for shard := range uint32(directoryShards) {
-		// What is on a damaged shelf is not found.
+		// What is on a damaged shard is not found.
 		said, _ := entity.Ask[*pb.LookOnShelfResponse](v, &pb.LookOnShelfRequest{Shelf: shardName(shard + 1), Any: each, After: after, Limit: uint32(limit), ByTime: byTime})
 		hits, end = append(hits, said.GetHits()...), min(end, cmp.Or(said.GetThrough(), end))
 	}
 	slices.SortFunc(hits, func(a, b *pb.ShelfHit) int { return cmp.Compare(a.Place, b.Place) })
-	hits = slices.CompactFunc(hits, func(a, b *pb.ShelfHit) bool { return a.Place == b.Place }) // It is moving to another shelf.
+	hits = slices.CompactFunc(hits, func(a, b *pb.ShelfHit) bool { return a.Place == b.Place }) // It is moving to another shard.
 	if hits = slices.DeleteFunc(hits, func(hit *pb.ShelfHit) bool { return hit.Place > end }); len(hits) > limit {
 		return hits[:limit], hits[limit-1].Place
 	}

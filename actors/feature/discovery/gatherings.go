@@ -88,7 +88,7 @@ func onMessagesExpired(tx *entity.Tx, e *pb.MessagesExpired) error {
 	return nil
 }
 
-// gatheringsAfter returns the seqs of the next gatherings that are on a shelf, or may belong on one.
+// gatheringsAfter returns the seqs of the next gatherings that are on a shard, or may belong on one.
 func gatheringsAfter(v entity.Viewer, after uint64, most int) (seqs []uint64) {
 	for key := range indexed.ScanAfter(v, nil, pb.ShelvedKey{Post: after}) {
 		if seqs = append(seqs, key.Post); len(seqs) == most {

@@ -43,7 +43,7 @@ type listing struct {
 // things that nobody joins stays behind all that people have joined.
 func rankOf(members uint32) uint32 { return uint32(bits.LeadingZeros32(max(1, members)))/2 + 1 }
 
-// keys returns where a listing belongs, which may be nil. All of one holder are on one shelf, which can count them.
+// keys returns where a listing belongs, which may be nil. All of one holder are on one shard, which can count them.
 func (l *listing) keys(v entity.Viewer) *pb.ShelfKeys {
 	if l == nil || !enabled.Of(v) {
 		return &pb.ShelfKeys{}
@@ -77,7 +77,7 @@ func (l *listing) keys(v entity.Viewer) *pb.ShelfKeys {
 
 func (l *listing) words() string { return l.name + "\n" + strings.Join(l.tags, "\n") + "\n" + l.text }
 
-// keyOf returns a keyed hash, so that no shelf has words.
+// keyOf returns a keyed hash, so that no shard has words.
 func keyOf(v entity.Viewer, kind pb.Discovered_Kind, sort, text string) uint64 {
 	return binary.BigEndian.Uint64(v.KeyedHash("discovery", kind.String(), sort, text))
 }
@@ -195,7 +195,7 @@ func (s *query) keys(v entity.Viewer, kind pb.Discovered_Kind) (all []uint64) {
 
 var indexed = entity.TableBy[pb.ShelvedKey]()
 
-// publishListing tells the shelves if the listing of something in this entity has changed. l is nil if it is not to be found.
+// publishListing tells the directory if the listing of something in this entity has changed. l is nil if it is not to be found.
 func publishListing(tx *entity.Tx, what *pb.Findable, l *listing) {
 	key, keys, row := pb.ShelvedKey{Post: what.Seq}, l.keys(tx), &pb.Shelved{}
 	if len(keys.Keys) > 0 {

@@ -7,11 +7,11 @@ import (
 	"kith/actors/pb"
 )
 
-// A tenant has sixteen shelves. Each has the contents whose keyed hash begins with one digit. There are
+// A tenant has sixteen blob index shards. Each has the contents whose keyed hash begins with one digit. There are
 // few, because an entity leaves a row behind, and one for each content would tell which have existed.
 //
 // Every upload stores an object of its own before it is acknowledged, so its duration does not tell whether
-// somebody has that file already. The shelf then keeps the newest of two equal objects: the older one may be
+// somebody has that file already. The blob index then keeps the newest of two equal objects: the older one may be
 // damaged, or missing after a restore. A name of an object is never used again, so its deletion meets no upload.
 const blobIndexDigits = "0123456789abcdef"
 
@@ -21,7 +21,7 @@ var (
 	discards       = entity.TableBy[pb.DiscardedObjectKey]()
 )
 
-// blobIndexName returns the name of the shelf for a text of hexadecimal digits. The space keeps it apart from usernames.
+// blobIndexName returns the name of the blob index for a text of hexadecimal digits. The space keeps it apart from usernames.
 func blobIndexName(digits string) string { return "shelf " + digits[:1] }
 
 func blobIndexOf(v entity.Viewer, digits string) entity.Ref {
@@ -81,7 +81,7 @@ func getBlob(v *entity.View, req *pb.ShelvedRequest) (*pb.ShelvedResponse, error
 func discarded(v *entity.View, req *pb.DiscardedRequest) (*pb.DiscardedResponse, error) {
 	row, _ := discards.Get(v, pb.DiscardedObjectKey{Seq: req.Seq})
 	resp := &pb.DiscardedResponse{Object: row.GetObject()}
-	if e := v.Event(req.Seq); e != nil { // The follower for uploads may come after the row has gone.
+	if e := v.Event(req.Seq); e != nil { // The consumer for uploads may come after the row has gone.
 		event, _ := e.Body.(*pb.ObjectDiscarded)
 		resp.Object = event.GetObject()
 	}
@@ -124,6 +124,6 @@ func checkBlobIndex(v *entity.View, report func(sentence string)) {
 		objects, files = objects+row.Bytes, files+row.Bytes*uint64(row.Files)
 	}
 	if size, _ := blobIndexSizes.Get(v); size.GetBytes() != objects || size.GetFileBytes() != files {
-		report(fmt.Sprintf("a shelf has %d bytes in objects and %d in files, but %d and %d are counted", objects, files, size.GetBytes(), size.GetFileBytes()))
+		report(fmt.Sprintf("a blob index has %d bytes in objects and %d in files, but %d and %d are counted", objects, files, size.GetBytes(), size.GetFileBytes()))
 	}
 }

@@ -24,7 +24,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Feature is files. internal/service/files runs its followers.
+// Feature is files. internal/service/files runs its consumers.
 var Feature = entity.Feature{Name: "files", Parts: []entity.Part{
 	entity.Command(begin),
 	entity.Query(upload),

@@ -36,7 +36,7 @@ type inventory struct {
 
 // Objects calls yield with each object that a store needs, until that fails. One may come twice. From the
 // beginning of its upload until it is discarded, an object is named at every moment: by the row of the upload,
-// by the tell to its shelf, and by the shelf.
+// by the tell to its blob index, and by the blob index.
 func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) error) error {
 	in := &inventory{registry: registry, rows: rows, yield: yield}
 	in.policy, _ = policy.Profile("dev")
@@ -57,7 +57,7 @@ func Objects(registry *entity.Registry, rows entity.Reader, yield func(Object) e
 	return in.inFlight()
 }
 
-// StoredBytes returns the size of the objects on the shelves of a tenant.
+// StoredBytes returns the size of the objects on the blob indexes of a tenant.
 func StoredBytes(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (bytes uint64, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
@@ -80,7 +80,7 @@ func EverStored(registry *entity.Registry, rows entity.Reader, t entity.Tenant, 
 	return ever, err
 }
 
-// PendingDeletions returns the events of discarded objects that are still to be deleted: at most inventoryBatch of each shelf.
+// PendingDeletions returns the events of discarded objects that are still to be deleted: at most inventoryBatch of each blob index.
 func PendingDeletions(registry *entity.Registry, rows entity.Reader, t entity.Tenant, pol *policy.Policy) (all []entity.JournalEntry, err error) {
 	in := &inventory{registry: registry, rows: rows, policy: *pol}
 	for i := range blobIndexDigits {
@@ -172,7 +172,7 @@ func (in *inventory) users(t entity.Tenant, visit func(entity.Ref) error) error 
 	}
 }
 
-// owner finds the unfinished uploads of a user, and the files that no shelf knows: after a salvage these are
+// owner finds the unfinished uploads of a user, and the files that no blob index knows: after a salvage these are
 // still served from the object of their upload.
 func (in *inventory) owner(ref entity.Ref) error {
 	var last pb.OwnFileKey
@@ -199,7 +199,7 @@ func (in *inventory) owner(ref entity.Ref) error {
 	return errors.Join(err, unread)
 }
 
-// inFlight finds the objects that are on their way to a shelf.
+// inFlight finds the objects that are on their way to a blob index.
 func (in *inventory) inFlight() (failed error) {
 	each := func(t *entity.Tell) bool {
 		if req, ok := t.Call.Req.(*pb.ShelveRequest); ok && failed == nil {

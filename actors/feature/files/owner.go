@@ -168,7 +168,7 @@ func describe(v *entity.View, req *pb.DescribeFilesRequest) (*pb.DescribeFilesRe
 		}
 		facts := f.Facts.CloneVT()
 		if awaitsScan(v, f) {
-			facts.Blur = nil // It would stay in the message if the scanner refuses the picture.
+			facts.Blur = nil // It would stay in the message if the scanner refuses the image.
 		}
 		resp.Files = append(resp.Files, &pb.OwnFile{Name: f.Name, At: f.At, Facts: facts, Content: f.Content})
 	}
@@ -257,7 +257,7 @@ func avatar(v entity.Viewer) string {
 	return p.GetAvatar()
 }
 
-// beforeChangeProfile counts the picture of the profile as a use. That is counted in the next Step, when the profile
+// beforeChangeProfile counts the image of the profile as a use. That is counted in the next Step, when the profile
 // has changed, because file_life does not apply to it.
 func beforeChangeProfile(tx *entity.Tx, req *pb.ChangeProfileRequest) error {
 	old := avatar(tx)

@@ -104,7 +104,7 @@ func finish(tx *entity.Tx, req *pb.FinishFileRequest) (*pb.FinishFileResponse, e
 	return &pb.FinishFileResponse{}, nil
 }
 
-// contentOf returns the name under which files with a SHA-256 are on their shelf.
+// contentOf returns the name under which files with a SHA-256 are on their blob index.
 func contentOf(v entity.Viewer, hash []byte) string {
 	return hex.EncodeToString(v.KeyedHash("file contents", string(hash))[:contentBytes])
 }

@@ -8,12 +8,12 @@ import (
 	"kith/actors/pb"
 )
 
-// openFor is how long the device that has opened a picture can fetch it. A minute: a connection may break.
+// openFor is how long the device that has opened an image can fetch it. A minute: a connection may break.
 const openFor = time.Minute
 
 var openings = entity.TableBy[pb.OpenedOnceKey]()
 
-// beginOnce completes the row of a new picture that opens once. Its recipients are the members of this moment.
+// beginOnce completes the row of a new image that opens once. Its recipients are the members of this moment.
 func beginOnce(tx *entity.Tx, seq uint64, row *pb.Attached) error {
 	info := conversation.Of(tx)
 	if info.Large || conversation.HidesMembers(tx) {
@@ -43,7 +43,7 @@ func open(tx *entity.Tx, req *pb.OpenOnceRequest) (*pb.OpenOnceResponse, error) 
 	row := attached.Edit(tx, pb.AttachedKey{Seq: req.Seq})
 	owner, id := parseRef(tx, row.Refs[0])
 	if _, err := entity.Ask[*pb.LocateFileResponse](tx, &pb.FindFileRequest{Owner: owner, Id: id}); err != nil {
-		return nil, err // The only look must not be spent on a picture that waits for the scanner.
+		return nil, err // The only look must not be spent on an image that waits for the scanner.
 	}
 	openings.Put(tx, pb.OpenedOnceKey{Seq: req.Seq, Member: me.Number}, &pb.OpenedOnce{At: tx.Now().UnixMilli(), Device: tx.Caller().Device})
 	row.Unopened -= min(1, row.Unopened)
@@ -62,7 +62,7 @@ func openable(v *entity.View, req *pb.OpenableRequest) (*pb.OpenableResponse, er
 	return &pb.OpenableResponse{Yes: err == nil}, nil
 }
 
-// mayOpen returns the caller's row, or why they cannot open a picture. The author gets the same answer
+// mayOpen returns the caller's row, or why they cannot open an image. The author gets the same answer
 // whether it was opened or not.
 func mayOpen(v entity.Viewer, seq uint64) (*pb.Member, error) {
 	me, err := conversation.RequireFileAccess(v)
@@ -87,7 +87,7 @@ func mayOpen(v entity.Viewer, seq uint64) (*pb.Member, error) {
 	return me, nil
 }
 
-// requireOpen returns an error unless the caller's device has just opened a picture.
+// requireOpen returns an error unless the caller's device has just opened an image.
 func requireOpen(v entity.Viewer, seq uint64, me *pb.Member) error {
 	opened, ok := openings.Get(v, pb.OpenedOnceKey{Seq: seq, Member: me.Number})
 	switch since := v.Now().Sub(time.UnixMilli(opened.GetAt())); {

@@ -74,7 +74,7 @@ var Feature = entity.Feature{Name: "gatherings", Parts: []entity.Part{
 const (
 	maxTitleChars       = 100
 	maxDescriptionChars = 1000
-	maxAddressChars     = 300 // with how to find the door
+	maxAddressChars     = 300 // with how to find the entrance
 )
 
 const (

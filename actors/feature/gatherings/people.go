@@ -136,7 +136,7 @@ func checkIn(tx *entity.Tx, req *pb.CheckInRequest) (*pb.CheckInResponse, error)
 	return &pb.CheckInResponse{UserId: conversation.Name(tx, member), Guests: old.Guests, Again: old.Arrived}, nil
 }
 
-// code returns what the holder of a ticket shows at the door. It is stored nowhere. After a restore somebody else can get the same ticket.
+// code returns what the holder of a ticket shows at check-in. It is stored nowhere. After a restore somebody else can get the same ticket.
 func (d date) code(v entity.Viewer, ticket uint64, holder uint32) string {
 	number := strconv.FormatUint(ticket, 10)
 	proof := v.KeyedHash("check-in", entity.JoinCursor(v.Self().ID, d.of.seq, uint64(d.number), ticket), conversation.Name(v, holder))

@@ -81,7 +81,7 @@ func isProtectedMinor(v entity.Viewer, organiser string) bool {
 }
 
 // mayReceiveAddress reports whether the caller may be given an address by an organiser. No moderator reads it, so a minor
-// gets it only from a moderator, or from somebody who may write to them anyway. A minor is hidden from a moderator who has posed to them.
+// gets it only from a moderator, or from somebody who may write to them anyway. A minor is hidden from a moderator who has given a false age to them.
 func mayReceiveAddress(v entity.Viewer, organiser string) bool {
 	if organiser == v.Caller().User {
 		return true

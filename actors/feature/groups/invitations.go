@@ -42,7 +42,7 @@ const (
 	reviewBatch = 50
 )
 
-// chargeInvitations checks that the conversation has room for invitations, and takes them from the caller's ration.
+// chargeInvitations checks that the conversation has room for invitations, and takes them from the caller's daily quota.
 func chargeInvitations(tx *entity.Tx, users []string) error {
 	n, most := 0, maxInvitations.Of(tx)
 	for _, user := range users {
@@ -63,7 +63,7 @@ func chargeInvitations(tx *entity.Tx, users []string) error {
 }
 
 // chargeAllNamed is chargeInvitations for somebody who may not see the members. The number of open invitations would tell them who is
-// one. So everybody whom they name counts, towards a ration that allows max_invitations in the time that an invitation lasts.
+// one. So everybody whom they name counts, towards a daily quota that allows max_invitations in the time that an invitation lasts.
 func chargeAllNamed(tx *entity.Tx, named int) error {
 	if row, _ := channelQuotas.Get(tx); maxInvitations.Of(tx) == 0 || channelQuota(tx).Exhausted(tx.Now(), row.GetCountsUntil()) {
 		return entity.Errorf(entity.TooLarge, "many people have been invited here today; try again tomorrow")
@@ -217,7 +217,7 @@ func mayAdd(v *entity.View, req *pb.MayAddRequest) (*pb.MayAddResponse, error) {
 		return &pb.MayAddResponse{Yes: true}, nil
 	}
 	if account, _ := user.Accounts.Get(v); account.GetUserId() != req.UserId {
-		return &pb.MayAddResponse{}, nil // They do not exist, which looks like a closed door.
+		return &pb.MayAddResponse{}, nil // They do not exist, which looks like a refusal.
 	}
 	other := user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted || user.HasDirect(v, v.Caller())}
 	return &pb.MayAddResponse{Yes: user.DecideContact(v, other, pb.Act_INVITE) == user.ContactAllowed && !addsTooOften(v)}, nil

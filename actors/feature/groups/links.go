@@ -11,7 +11,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A link ignores blocks and names nobody: it is a door of the conversation, and a door that closed for one person would
+// A link ignores blocks and names nobody: it belongs to the conversation, and a link that failed for one person would
 // tell them who has blocked them.
 
 const (

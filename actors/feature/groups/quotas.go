@@ -10,7 +10,7 @@ import (
 )
 
 // A block does not end what is written in groups. So one person can add another to only a few each
-// day, and the other's entity knows which these are. An invitation has a text, so these are rationed, too.
+// day, and the other's entity knows which these are. An invitation has a text, so these have a daily quota, too.
 
 var maxAdded = policy.NewInt("max_added_per_day", 10, policy.Setting[int]{Unit: "groups", Min: 1, Max: 1_000_000,
 	Profiles: map[string]int{"bench": 1_000_000},
@@ -20,7 +20,7 @@ var maxInvited = policy.NewInt("max_invitations_per_day", 200, policy.Setting[in
 	Profiles: map[string]int{"bench": 1_000_000},
 	About:    "bounds the invitations that somebody can send in a day to people whom they may not add; the call that exceeds it is the last one. 200: a club or a wedding."})
 
-// strangerQuotaFactor is how many people's rations all those have together whom the user has not chosen.
+// strangerQuotaFactor is how many people's daily quotas all those have together whom the user has not chosen.
 const strangerQuotaFactor = 2
 
 // maxRemembered bounds the conversations in the row of one adder, so that it stays below 5 KB.
@@ -31,7 +31,7 @@ var (
 	dailyQuotas = entity.OneRow[pb.GroupRations]()
 )
 
-// addsTooOften reports whether the caller has used up their ration. An app adds people where it likes.
+// addsTooOften reports whether the caller has used up their daily quota. An app adds people where it likes.
 func addsTooOften(v *entity.View) bool {
 	row, _ := adders.Get(v, pb.AdderKey{User: v.Caller().Number})
 	all, _ := dailyQuotas.Get(v)
@@ -60,7 +60,7 @@ func onDialogJoined(tx *entity.Tx, said *pb.DialogJoined) error {
 	return nil
 }
 
-// spend runs on the conversation. It takes invitations from the caller's ration.
+// spend runs on the conversation. It takes invitations from the caller's daily quota.
 func spend(tx *entity.Tx, n int) error {
 	if ok, err := user.SpendQuota(tx, "invitations", user.DailyQuota(maxInvited.Of(tx)), n); ok || err != nil {
 		return err

@@ -96,7 +96,7 @@ func sanctionEnds(tx *entity.Tx, req *pb.SanctionEndsRequest) (*pb.SanctionEndsR
 // ended reports whether a time in Unix milliseconds has come. 0 is never.
 func ended(v entity.Viewer, until int64) bool { return until != 0 && until <= v.Now().UnixMilli() }
 
-// onMessageSent and edited are the one door for the rights over content, whichever feature sends it.
+// onMessageSent and onMessageEdited enforce all content rights, whichever feature sends it.
 func onMessageSent(tx *entity.Tx, message *pb.MessageSent) error {
 	return conversation.RequireContent(tx, message.Content)
 }

@@ -9,23 +9,23 @@ import (
 	"kith/actors/user"
 )
 
-// What is new rings at once. What only repeats an unread notice waits for its pace, and so does what was withdrawn and comes again.
+// What is new alerts at once. What only repeats an unread notice waits for its pace, and so does what was withdrawn and comes again.
 //
-// But others decide what a notice says, and could make it seem new again and again. So rings are also counted in a row of their own,
+// But others decide what a notice says, and could make it seem new again and again. So alerts are also counted in a row of their own,
 // which only the user can empty: by looking, or by blocking. Beyond its limits a notice is silent.
 
 var unseenAlerts = entity.OneRow[pb.UnheededRings]()
 
 const (
-	// alertInterval is the time after which an unread notice rings again, and meetupAlertInterval that of a gathering, which may begin soon.
+	// alertInterval is the time after which an unread notice alerts again, and meetupAlertInterval that of a gathering, which may begin soon.
 	alertInterval, meetupAlertInterval = time.Hour, 15 * time.Minute
-	// alertWindow is how long a ring counts.
+	// alertWindow is how long an alert counts.
 	alertWindow = 12 * time.Hour
-	// These bound the rings of one kind in a night: by one person in one place, in one place, and in all.
+	// These bound the alerts of one kind in a night: by one person in one place, in one place, and in all.
 	maxAlertsPerSender, maxAlertsPerSource, maxAlerts = 3, 12, 50
 )
 
-// alertTime returns when a new cause may ring. old is the notice that it joins, or nil.
+// alertTime returns when a new cause may alert. old is the notice that it joins, or nil.
 func alertTime(now time.Time, old *pb.PostNotice, why pb.PostNotice_Why) int64 {
 	if !old.GetUnread() && !old.GetWithdrawn() || why != old.Why && outranks(why, old) {
 		return now.UnixMilli()
@@ -51,7 +51,7 @@ func outranks(why pb.PostNotice_Why, old *pb.PostNotice) bool {
 	return why > old.Why && !old.Withdrawn
 }
 
-// spendAlert counts a ring for a cause of a notice, and reports whether there was room for it. anew says that the notice had been withdrawn.
+// spendAlert counts an alert for a cause of a notice, and reports whether there was room for it. anew says that the notice had been withdrawn.
 func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, anew bool) bool {
 	ring, most := &pb.UnheededRings_Ring{At: n.At, ConversationId: n.ConversationId, Seq: n.Seq, Why: cause.Why, Mark: cause.Mark}, maxAlertsPerSource
 	switch why := cause.Why; {
@@ -77,7 +77,7 @@ func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, ane
 	switch friend := isPersonal(cause.Why) && user.IsClose(tx, tx.Caller()); {
 	case byOne >= maxAlertsPerSender && n.Date == 0: // A date may have to be moved more often.
 		return false
-	case friend && all < 2*maxAlerts: // Strangers cannot use up the rings of friends.
+	case friend && all < 2*maxAlerts: // Strangers cannot use up the alerts of friends.
 	case here >= most || all >= maxAlerts:
 		return false
 	}
@@ -85,7 +85,7 @@ func spendAlert(tx *entity.Tx, n *pb.PostNotice, cause *pb.PostNotice_Cause, ane
 	return true
 }
 
-// acknowledge returns a notice about a tribe that the user has read, or whose matter they have decided themselves. The next one rings at once.
+// acknowledge returns a notice about a tribe that the user has read, or whose matter they have decided themselves. The next one alerts at once.
 func acknowledge(tx *entity.Tx, n *pb.PostNotice) *pb.PostNotice {
 	clearAlerts(tx, func(r *pb.UnheededRings_Ring) bool { return r.ConversationId == n.ConversationId && r.Why == n.Why })
 	n = n.CloneVT()

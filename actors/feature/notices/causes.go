@@ -12,7 +12,7 @@ import (
 // maxCauses bounds the causes that a notice remembers: it is withdrawn when these are gone.
 const maxCauses = 8
 
-// blockStops reports whether a block stops a kind of notice. Not so reports and pleas: their silence would tell who has made them.
+// blockStops reports whether a block stops a kind of notice. Not so reports and removal requests: their silence would tell who has made them.
 // And not so what guests must know, or they would come in vain.
 func blockStops(why pb.PostNotice_Why) bool {
 	return isPersonal(why) || why == pb.PostNotice_RESCHEDULED || why == pb.PostNotice_ASKED_TO_JOIN || why == pb.PostNotice_DISSOLVED

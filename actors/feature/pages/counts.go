@@ -40,7 +40,7 @@ func counted(tx *entity.Tx, req *pb.FollowersCountedRequest) (*pb.FollowersCount
 	return &pb.FollowersCountedResponse{}, nil
 }
 
-// onDialogJoined and left run on the follower.
+// onDialogJoined and onDialogLeft run on the follower.
 func onDialogJoined(tx *entity.Tx, said *pb.DialogJoined) error {
 	key := pb.FollowedKey{Conversation: said.ConversationId}
 	if said.PageOf == "" || entity.User(tx.Self().Tenant, said.PageOf) == tx.Self() || user.Followed.Has(tx, key) {

@@ -100,7 +100,7 @@ func follow(tx *entity.Tx, req *pb.FollowRequest) (*pb.FollowResponse, error) {
 	return &pb.FollowResponse{}, nil // The reply does not say whether the request arrives.
 }
 
-// spend takes a request from the caller's ration. One that does not arrive counts, too, so that nothing shows it.
+// spend takes a request from the caller's daily quota. One that does not arrive counts, too, so that nothing shows it.
 func spend(tx *entity.Tx) error {
 	may, err := entity.Ask[*pb.MayRequestResponse](tx, &pb.MayRequestRequest{})
 	switch {

@@ -65,7 +65,7 @@ func reviewFollowed(tx *entity.Tx, req *pb.ReviewFollowedRequest) (*pb.ReviewFol
 	return &pb.ReviewFollowedResponse{}, nil
 }
 
-// beforeRecheck shuts the user's page for some people, as a block does. The user leaves the page of whoever has posed.
+// beforeRecheck shuts the user's page for some people, as a block does. The user leaves the page of whoever has given a false age.
 func beforeRecheck(tx *entity.Tx, req *pb.RejudgeRequest) error {
 	account, _ := user.Accounts.Get(tx)
 	page, has := ownPage(tx)

@@ -31,7 +31,7 @@ func block(tx *entity.Tx, req *pb.BlockRequest) (*pb.BlockResponse, error) {
 	return &pb.BlockResponse{}, nil
 }
 
-// unblocks names a ration.
+// unblocks names a daily quota.
 const unblocks = "unblocks"
 
 func unblock(tx *entity.Tx, req *pb.UnblockRequest) (*pb.UnblockResponse, error) {

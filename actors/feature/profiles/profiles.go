@@ -38,7 +38,7 @@ var maxBioChars = policy.NewInt("max_bio_chars", 70, policy.Setting[int]{Unit: "
 	About: "bounds a person's bio. 70, as in Telegram."})
 
 const (
-	// maxAvatarBytes is the longest reference to a picture: enough for a long URL.
+	// maxAvatarBytes is the longest reference to an image: enough for a long URL.
 	maxAvatarBytes = 512
 	// maxGenderChars is the longest gender in characters: enough for a few words.
 	maxGenderChars = 40

@@ -10,7 +10,7 @@ import (
 	"kith/actors/user"
 )
 
-// Any stranger can invite somebody. So all invitations have one notification, which has none of their words and rings once an hour at most.
+// Any stranger can invite somebody. So all invitations have one notification, which has none of their words and alerts once an hour at most.
 
 // invitations is the Post of that notice. It has no conversation, and no seq.
 const invitations = 1 << entity.NumberBits
@@ -20,7 +20,7 @@ const invitation = "You have an invitation"
 
 func isInvitation(n *pb.PushNotice) bool { return n.ConversationId == 0 && n.Post == invitations }
 
-// An invitation that was withdrawn does not say whom to block. So each counts for withdrawnDays, and nobody rings who has two that count.
+// An invitation that was withdrawn does not say whom to block. So each counts for withdrawnDays, and nobody alerts who has two that count.
 const withdrawnDays = 15
 
 // withdrawnBy returns the name of that count. Its 16 bits lead to nobody.
@@ -39,7 +39,7 @@ func beforeUninvited(tx *entity.Tx, req *pb.UninvitedRequest) error {
 	return nil
 }
 
-// beforeInvited keeps an account that rings no more from putting its name on the invitation of another, to take the count upon itself.
+// beforeInvited keeps an account that alerts no more from putting its name on the invitation of another, to take the count upon itself.
 func beforeInvited(tx *entity.Tx, req *pb.InvitedRequest) error {
 	if recentInvitation(tx, req.ConversationId) != nil && withdrawsTooOften(tx, tx.Caller().User) {
 		return entity.Errorf(entity.Conflict, "they have this invitation already")
@@ -75,7 +75,7 @@ func onInvitationEnded(tx *entity.Tx, _ *pb.InvitationEnded) error {
 	return nil
 }
 
-// invitedSince reports whether an invitation is open that has come since a time. One that has ended while it waited does not ring.
+// invitedSince reports whether an invitation is open that has come since a time. One that has ended while it waited does not alert.
 func invitedSince(v entity.Viewer, since int64) bool {
 	for _, row := range user.Invitations.Scan(v, nil) {
 		if row.At >= since {

@@ -6,9 +6,9 @@ import (
 	"kith/actors/user"
 )
 
-// Each notice of somebody's activity has a tag of its own. The feature notices decides when it rings.
+// Each notice of somebody's activity has a tag of its own. The feature notices decides when it alerts.
 
-// onActivityChanged owes a notification for a notice that is to ring, and takes back one that is withdrawn.
+// onActivityChanged owes a notification for a notice that is to alert, and takes back one that is withdrawn.
 func onActivityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 	if changed.Notice == nil {
 		return nil
@@ -38,8 +38,8 @@ func onActivityChanged(tx *entity.Tx, changed *pb.ActivityChanged) error {
 	return nil
 }
 
-// newsSince returns the weightiest of the causes that a notice has got since a time, and still has. Only these ring: not
-// one that has rung before, and not one that was withdrawn while it waited.
+// newsSince returns the weightiest of the causes that a notice has got since a time, and still has. Only these alert: not
+// one that has alerted before, and not one that was withdrawn while it waited.
 func newsSince(row *pb.PostNotice, since int64) (why pb.PostNotice_Why) {
 	for _, c := range row.GetCauses() {
 		if c.At >= since {

@@ -34,7 +34,7 @@ var (
 
 const (
 	// maxEmojiBytes is the longest emoji: a family with skin tones has 41 bytes, and apps can
-	// use names for their own pictures.
+	// use names for their own pictographs.
 	maxEmojiBytes = 64
 	// shownActors is the number of people who are named with each count.
 	shownActors = 3
@@ -136,7 +136,7 @@ func containsText(s string) bool {
 	return strings.ContainsFunc(s, func(r rune) bool { return unicode.In(r, unicode.L, unicode.N) }) || !oneEmoji(s)
 }
 
-// oneEmoji reports whether s is a flag, one sign, or pictures that are joined into one. Letters in circles and squares are no pictures.
+// oneEmoji reports whether s is a flag, one sign, or pictographs that are joined into one. Letters in circles and squares are no pictographs.
 func oneEmoji(s string) bool {
 	const maxJoined, maxTags = 4, 7 // A family, and the flag of a region.
 	within := func(first, last rune) func(rune) bool { return func(r rune) bool { return r >= first && r <= last } }

@@ -57,7 +57,7 @@ func droppedSince(v *entity.View, since uint64) (dropped bool) {
 type missedEvents struct {
 	view  *entity.View
 	reach entity.ReadScope
-	since uint64 // stamp up to which the device has everything
+	since uint64 // revision up to which the device has everything
 	limit int    // number of events that may still be read
 	bytes int    // number of bytes that may still be added
 

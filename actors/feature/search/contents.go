@@ -40,7 +40,7 @@ func kindsOf(c *pb.Content) (kinds []pb.Sought_Kind) {
 		pb.Sought_PICTURE: pb.Right_SEND_PICTURES, pb.Sought_FILM: pb.Right_SEND_FILMS, pb.Sought_VOICE: pb.Right_SEND_VOICE,
 		pb.Sought_FILE: pb.Right_SEND_FILES, pb.Sought_LINK: pb.Right_SEND_LINKS,
 	} {
-		if right != 0 && needs.Has(right) && (c.GetLink() == nil || right == pb.Right_SEND_LINKS) { // The picture of a link is none.
+		if right != 0 && needs.Has(right) && (c.GetLink() == nil || right == pb.Right_SEND_LINKS) { // The image of a link is none.
 			kinds = append(kinds, pb.Sought_Kind(kind))
 		}
 	}

@@ -12,13 +12,13 @@ import (
 	"kith/actors/text"
 )
 
-// The index has posting lists for each block of 256 seqs of a conversation. A block has up to 32 rows, one for each shelf,
-// and the first letter of a term says on which shelf it is:
+// The index has posting lists for each block of 256 seqs of a conversation. A block has up to 32 rows, one for each bucket,
+// and the first letter of a term says in which bucket it is:
 //
-//	key    shelf(1) block(8)
+//	key    bucket(1) block(8)
 //	value  for each term: length(1) term count-1(1) offsets in the block(count)
 //
-// So a word is looked up by reading one shelf from block to block, which is a thirtieth of the index of the reader's own
+// So a word is looked up by reading one bucket from block to block, which is a thirtieth of the index of the reader's own
 // conversations. There is only one way to write: some messages are taken out of every list of their block, and entered as the log has
 // them now. That needs no list of the words that a revoked message had, it reads no other message, and it does no harm to do it twice.
 
@@ -39,7 +39,7 @@ const (
 	// readBatch is the number of new events that are read between two looks at updateBytes.
 	readBatch = 64
 	// shareBytes is how much of a row one message may take, which bounds the cost of an edit. 512: enough for a long article. If it has
-	// more terms it gets anyTerm, which every word of the shelf finds. A bound for the whole row would betray hidden words (300).
+	// more terms it gets anyTerm, which every word of the bucket finds. A bound for the whole row would betray hidden words (300).
 	shareBytes = 512
 	anyTerm    = ""
 	// postingBytes is what a term of one message takes besides its letters.
@@ -234,7 +234,7 @@ func (u *indexUpdate) writes() (all []entity.Write) {
 	return append(all, u.dropped...) // Last, because another change may have written rows of these blocks.
 }
 
-// merge returns a stored row without the changed messages, and with the fresh lists of its shelf. It uses those up.
+// merge returns a stored row without the changed messages, and with the fresh lists of its bucket. It uses those up.
 func (b *block) merge(old []byte, fresh []*postingList, unlisted offsetSet) (row []byte) {
 	put := func(term []byte, set offsetSet) {
 		if string(term) == anyTerm {

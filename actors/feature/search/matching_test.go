@@ -76,7 +76,7 @@ func TestSearch_WordMatching(t *testing.T) {
 	}
 }
 
-// The index looks for a word on one shelf only, and clients cut excerpts by their marks.
+// The index looks for a word in one bucket only, and clients cut excerpts by their marks.
 func FuzzTexts(f *testing.F) {
 	f.Add("tide", "The tides 🎉 of 東京\n"+strings.Repeat("é", 200)+" tide")
 	f.Add("\u0301a ﷺ", "\u00ad\u0301a\x00 ﷺ ㍿ ½")
@@ -94,7 +94,7 @@ func FuzzTexts(f *testing.F) {
 			}
 			for _, word := range p.Words() {
 				if word.Matches(all.At(i), nil) && bucketOf(word.Term) != bucketOf(all.At(i)) {
-					t.Fatalf("%q finds %q on another shelf", word.Term, all.At(i))
+					t.Fatalf("%q finds %q in another bucket", word.Term, all.At(i))
 				}
 			}
 		}

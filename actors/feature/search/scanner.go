@@ -181,7 +181,7 @@ func (w *scanner) having(words []text.Word, first, end uint64) []offsetSet {
 	return all
 }
 
-// unhidden returns the messages that pass the sieve, for each block in [first, end).
+// unhidden returns the messages that pass the filter, for each block in [first, end).
 func (w *scanner) unhidden(first, end uint64) []offsetSet {
 	all := slices.Repeat([]offsetSet{everyOffset()}, int(end-first))
 	if !w.filtered {

@@ -378,7 +378,7 @@ func closeCase(tx *entity.Tx, id uint64, c *pb.ReportCase) {
 	}
 }
 
-// forgetInCases closes the cases about an erased person, and takes their picture out of the copies of the tribe.
+// forgetInCases closes the cases about an erased person, and takes their image out of the copies of the tribe.
 func forgetInCases(tx *entity.Tx, erased *pb.Member) {
 	for key, c := range cases.Scan(tx, nil) {
 		switch {

@@ -33,7 +33,7 @@ var (
 	recordPlaces = entity.TableBy[pb.TribeRecordPlaceKey]()
 )
 
-// onJoin runs when people come into a tribe or one of its groups, by whichever door.
+// onJoin runs when people come into a tribe or one of its groups, however they join.
 func onJoin(tx *entity.Tx, users []string, by uint32) error {
 	if !isTribe(tx) {
 		return requireTribeMembers(tx, users)

@@ -178,7 +178,7 @@ func copyOfPage(tx *entity.Tx) (*pb.QuoteReportedResponse, error) {
 	return profileSnapshot(&pb.ReportCase{Kind: pb.ReportCase_PAGE, Accused: owner}, avatar, strings.TrimSpace(p.FirstName+" "+p.LastName), p.Username, p.Bio), nil
 }
 
-// profileSnapshot completes a case about a whole tribe or page. Its copy is a post with a picture, which may be nil, and a paragraph for each text.
+// profileSnapshot completes a case about a whole tribe or page. Its copy is a post with an image, which may be nil, and a paragraph for each text.
 func profileSnapshot(about *pb.ReportCase, image *pb.Image, texts ...string) *pb.QuoteReportedResponse {
 	post := &pb.Post{Text: &pb.Text{Text: strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), "\n\n")}}
 	if image != nil {
@@ -241,7 +241,7 @@ func forwardedFileHash(v entity.Viewer, ref string) uint64 {
 	return binary.BigEndian.Uint64(v.KeyedHash("reported files", ref))
 }
 
-// copyOfItem returns a case about an item of an album. Its copy is a picture or a film with its caption.
+// copyOfItem returns a case about an item of an album. Its copy is an image or a video with its caption.
 func copyOfItem(v entity.Viewer, key pb.AlbumEntryKey) (*pb.QuoteReportedResponse, error) {
 	entry, err := conversation.AlbumItem(v, key)
 	if err != nil {
