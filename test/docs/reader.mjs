@@ -19,7 +19,7 @@ export const phone = { viewport: { width: 390, height: 780 } };
 
 /** blocks returns the blocks of code of a page, each with the name after its language. */
 export async function blocks(page) {
-  return [...(await get(`/docs/${page}.md`)).matchAll(/^```\w+ ?(.*)\n([^]*?)^```$/gm)].map(([, name, code]) => ({
+  return [...(await get(`/docs/${page}.md`)).matchAll(/^```\w+ ?(.*)\n([\s\S]*?)^```$/gm)].map(([, name, code]) => ({
     name,
     code,
   }));

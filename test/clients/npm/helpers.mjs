@@ -128,7 +128,7 @@ let devices = [];
 afterEach(() => {
   const all = devices;
   devices = [];
-  all.forEach((d) => d.client.disconnect());
+  for (const d of all) d.client.disconnect();
   for (const d of all) if (d.wrong) throw d.wrong;
 });
 

@@ -11,7 +11,7 @@ for (const dialect of dialects.filter((d) => d.name !== 'protobuf with json')) {
     const phone = await ann.device('phone', dialect, {
       getToken: () => {
         tokens++;
-        phone?.waiting.forEach((w) => w());
+        for (const wake of phone?.waiting ?? []) wake();
         return ann.token('phone', 2);
       },
     });
@@ -45,7 +45,7 @@ for (const dialect of dialects.filter((d) => d.name !== 'protobuf with json')) {
     const [elsewhere] = await people('other', ['ann']);
     const good = await ann.token('phone');
     const foreign = (await elsewhere.token('phone')).split('.')[2];
-    for (const token of ['hello', good.slice(0, -4) + 'AAAA', [...good.split('.').slice(0, 2), foreign].join('.')]) {
+    for (const token of ['hello', `${good.slice(0, -4)}AAAA`, [...good.split('.').slice(0, 2), foreign].join('.')]) {
       const phone = await ann.device('phone', dialect, { token });
       // The code of the error that answers connect; the close that follows has 3500.
       assert.equal((await phone.gaveUp()).code, 101);

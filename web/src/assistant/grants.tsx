@@ -120,6 +120,7 @@ const Row = ({ icon, name, hint, on, disabled, turn }: Switched) => (
         <br />
         <span class="small faint">{hint}</span>
       </span>
+      {/* biome-ignore lint/a11y/useAriaPropsForRole: a native checkbox exposes its own state */}
       <input class="switch" type="checkbox" role="switch" checked={on} disabled={disabled} onChange={turn} />
     </label>
   </li>

@@ -301,6 +301,7 @@ function Carried({ which, file, label, name }: { which: Which; file: string; lab
   return (
     <>
       {kind === 'picture' ? (
+        // biome-ignore lint/a11y/noRedundantAlt: the content of the image is unknown
         <img src={url} alt="The reported picture" />
       ) : kind === 'film' ? (
         <video src={url} controls />

@@ -123,6 +123,7 @@ function Ahead({ conversation: conversation_id, says }: { conversation: number; 
   );
   return (
     <>
+      {/* biome-ignore lint/complexity/useOptionalChain: null (refused) differs from undefined (loading) */}
       <Agenda all={list && list.items}>
         {!list?.page.cursor && <Nothing icon="event" title={say.noEvents} says={says} />}
       </Agenda>
@@ -153,6 +154,7 @@ function Recent({ conversation: conversation_id }: { conversation: number }) {
     (event) => event.type !== 'AttendanceChanged' && touches(event, conversation_id),
   );
   return (
+    // biome-ignore lint/complexity/useOptionalChain: null (refused) differs from undefined (loading)
     <Agenda all={all && all.filter(isOver).reverse()}>
       <Nothing icon="clock" title={say.noRecent} />
     </Agenda>

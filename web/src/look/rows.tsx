@@ -36,6 +36,7 @@ export const Switch = ({ name, hint, on, set }: Switched) => (
       <input
         class="switch"
         type="checkbox"
+        // biome-ignore lint/a11y/useAriaPropsForRole: a native checkbox exposes its own state
         role="switch"
         checked={on}
         disabled={on === undefined}

@@ -44,6 +44,7 @@ export function Sheet({ title, children }: { title: string; children: ComponentC
   const typed = useRef(false); // From then on a stray click beside the sheet does not close it.
   useLayoutEffect(() => cover(box.current!), []);
   return (
+    // biome-ignore lint/a11y/useKeyWithClickEvents: a click on the backdrop closes the dialog, as Esc does
     <dialog
       class="over card"
       ref={box}

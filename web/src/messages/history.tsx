@@ -67,6 +67,8 @@ export function History({ dialog: d, seq }: { dialog: Dialog; seq?: number }) {
           {view.atNow() && <Answers dialog={d} rows={rows} />}
         </ol>
       </div>
+      {/* biome-ignore lint/a11y/useKeyWithClickEvents: handles events that bubble from its buttons */}
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: handles events that bubble from its buttons */}
       <div class="leaps" onClick={() => box.current!.focus({ preventScroll: true })}>
         {past && <Leap to="up" unread={unread} go={() => view.up()} />}
         {view.far.value && <Leap to="down" unread={past ? 0 : unread} go={() => view.down()} />}

@@ -127,11 +127,14 @@ export function useMentions(d: Dialog, written: Written, take: (next: Written & 
     if (!asked(value, selectionStart)) closed.value = false;
   };
   const list = found.length > 0 && (
+    // biome-ignore lint/a11y/noNoninteractiveElementToInteractiveRole: the ARIA listbox pattern
     <ul class="offer card" role="listbox" aria-label={t.mentionWhom}>
       {found.map((p, i) => (
+        // biome-ignore lint/a11y/useFocusableInteractive: the focus stays in the text field
         <li
           key={p.user_id}
           id={`offer-${i}`}
+          // biome-ignore lint/a11y/noNoninteractiveElementToInteractiveRole: the ARIA listbox pattern
           role="option"
           aria-selected={i === now}
           onPointerDown={(e) => {

@@ -82,7 +82,7 @@ export function Privacy() {
       <h2>{say.beyond}</h2>
       <Rows>
         <li>
-          <a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank">
+          <a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank" rel="noopener">
             <Name name={say.processors} hint={say.processorsWhat} />
             <span class="value">
               <Icon name="next" small />

@@ -14,7 +14,11 @@ export function notify(worker: ServiceWorkerGlobalScope) {
   });
   // Only a page can give the server the new address. If none is open, the next one does.
   worker.addEventListener('pushsubscriptionchange', (event) =>
-    event.waitUntil(pages(worker).then((all) => all.forEach((page) => page.postMessage({ renew: true })))),
+    event.waitUntil(
+      pages(worker).then((all) => {
+        for (const page of all) page.postMessage({ renew: true });
+      }),
+    ),
   );
 }
 

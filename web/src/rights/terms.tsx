@@ -47,7 +47,7 @@ export function Terms() {
 /** Register leads to the list of processors. It stands beside the text, so that an operator's own text has it, too. */
 const Register = () => (
   <p class="marked below">
-    <a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank">
+    <a href={`/processors?tenant=${session()?.tenant}&language=${language.value}`} target="_blank" rel="noopener">
       {say.register}
     </a>
   </p>

@@ -189,6 +189,7 @@ function signalled(event: Event) {
   change(conversation, (d) => ({ ...d, state: { ...d.state, [mark]: Math.max(seq, d.state?.[mark] ?? 0) } }));
 }
 
+// biome-ignore lint/correctness/noUnusedVariables: `||=` reads it
 let waiting = 0;
 
 /** soon synchronizes, once for everything that happens within a moment. */

@@ -99,7 +99,7 @@ function Agree({
               {say.privacy}
             </a>
           )}
-          <a href={`${offer.value?.path}&language=${language.value}#${who.id}`} target="_blank">
+          <a href={`${offer.value?.path}&language=${language.value}#${who.id}`} target="_blank" rel="noopener">
             {say.register}
           </a>
         </p>

@@ -2,7 +2,7 @@
 
 import { signal } from '@preact/signals';
 import { knock } from '../api/door.ts';
-import { type Refused } from '../api/link.ts';
+import type { Refused } from '../api/link.ts';
 import type { TranslateResponse, TranslationOfferResponse } from '../api/types.gen.ts';
 import { load, save } from '../store/keep.ts';
 import { hear } from '../store/sync.ts';

@@ -17,7 +17,7 @@ import { me, nameOf, person } from '../store/state.ts';
 import { overhear } from '../store/sync.ts';
 import { t } from '../text/all.ts';
 import { isAsked, mayLeave, translating } from '../translate/own.ts';
-import { type Rights } from './parts.tsx';
+import type { Rights } from './parts.tsx';
 import { Layers, Wall } from './wall.tsx';
 import { say } from './words.ts';
 

@@ -176,7 +176,7 @@ export function Kept({
   useEffect(() => {
     if (noticed && noticed !== known) void renew();
   }, [noticed]); // Somebody has answered the person.
-  return item ? <Post item={item} renew={renew} {...rest} /> : item === null ? <>{instead}</> : null;
+  return item ? <Post item={item} renew={renew} {...rest} /> : item === null ? instead : null;
 }
 
 export const authorOf = ({ by = '' }: { by?: string }) => nameOf(person(by));

@@ -134,6 +134,7 @@ export function OpenPost({
                     refusal={refusal}
                   />
                 ) : (
+                  // biome-ignore lint/complexity/noUselessFragments: a Post with children is shown in full
                   <></>
                 )}
               </Post>

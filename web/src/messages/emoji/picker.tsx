@@ -70,6 +70,7 @@ export function Picker({ choose }: { choose: (emoji: string, event: Event) => vo
     choose(emoji, event);
   };
   return (
+    // biome-ignore lint/a11y/noStaticElementInteractions: handles events that bubble from its buttons
     <div class="emoji" onKeyDown={walk}>
       <label class="field">
         <Icon name="search" small />
@@ -104,6 +105,8 @@ export function Picker({ choose }: { choose: (emoji: string, event: Event) => vo
           ))}
         </nav>
       )}
+      {/* biome-ignore lint/a11y/useKeyWithClickEvents: handles events that bubble from its buttons */}
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: handles events that bubble from its buttons */}
       <div
         class="scroll"
         onClick={(e) => {
