@@ -6,7 +6,7 @@ import { Icon } from '../look/icons.tsx';
 import { closeSheet, Sheet } from '../look/sheet.tsx';
 import { me, nameOf, person } from '../store/state.ts';
 import { t } from '../text/all.ts';
-import { say } from './profile.tsx';
+import { updateProfile } from './update.ts';
 
 const drawings = [
   'maya',
@@ -40,7 +40,7 @@ export function Pictures() {
   const now = person(me.value);
   const choose = (avatar: string) => {
     closeSheet();
-    void say({ avatar }).catch(() => {}); // The refusal is on the screen.
+    void updateProfile({ avatar }).catch(() => {}); // The refusal is on the screen.
   };
   const upload = () =>
     askFor('image/*', false, async ([photo]) => (await import('../files/avatar.tsx')).cropAvatar(photo!));

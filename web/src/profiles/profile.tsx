@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { open, type Refused, type Request } from '../api/link.ts';
+import { open, type Refused } from '../api/link.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Rows } from '../look/rows.tsx';
 import { openSheet } from '../look/sheet.tsx';
@@ -13,20 +13,8 @@ import { profiles } from '../store/sync.ts';
 import { t } from '../text/all.ts';
 import { asSaid, genderOf, suggested } from './gender.ts';
 import { Pictures } from './pictures.tsx';
+import { updateProfile } from './update.ts';
 import { Username } from './username.tsx';
-
-type Said = Omit<Request<'Profiles.Change'>, 'request_id'>;
-
-/** say changes the profile at once, and back if the server refuses. */
-export async function say(what: Said) {
-  const old = person(me.value);
-  const before = Object.fromEntries(Object.keys(what).map((k) => [k, old[k as keyof Said]]));
-  learn([{ user_id: me.value, ...what }]);
-  await post('Profiles.Change', what).catch((e: Refused) => {
-    learn([{ user_id: me.value, ...before }]);
-    throw e;
-  });
-}
 
 async function setStatus(status: string) {
   const { presence } = person(me.value);
@@ -57,22 +45,27 @@ export function Profile() {
         <Field
           says={t.firstName}
           value={p.first_name}
-          save={(first_name) => say({ first_name })}
+          save={(first_name) => updateProfile({ first_name })}
           complete="given-name"
         />
-        <Field says={t.lastName} value={p.last_name} save={(last_name) => say({ last_name })} complete="family-name" />
-        <Field says={t.bio} value={p.bio} save={(bio) => say({ bio })} hint={t.bioSays} />
+        <Field
+          says={t.lastName}
+          value={p.last_name}
+          save={(last_name) => updateProfile({ last_name })}
+          complete="family-name"
+        />
+        <Field says={t.bio} value={p.bio} save={(bio) => updateProfile({ bio })} hint={t.bioSays} />
         <Field
           says={t.gender}
           value={genderOf(p.gender ?? '')}
-          save={(written) => say({ gender: asSaid(written) })}
+          save={(written) => updateProfile({ gender: asSaid(written) })}
           hint={t.genderSays}
           among={suggested()}
         />
         <Field
           says={t.shownNumber}
           value={p.phone_number}
-          save={(written) => say({ phone_number: written.replace(/[\s().-]/g, '') })}
+          save={(written) => updateProfile({ phone_number: written.replace(/[\s().-]/g, '') })}
           hint={t.shownNumberSays}
           complete="tel"
         />
