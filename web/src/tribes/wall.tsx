@@ -73,7 +73,7 @@ export function Wall({ conversation, page, rights, tag: hashtag, opened, banned 
       requestAnimationFrame(() => {
         end.current?.closest('.scroll')?.scrollTo({ top: 0 });
         end.current
-          ?.parentElement!.querySelector<HTMLElement>('.posted .author > button')
+          ?.parentElement?.querySelector<HTMLElement>('.posted .author > button')
           ?.focus({ preventScroll: true }); // The button has gone.
       }),
     );
