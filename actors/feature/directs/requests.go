@@ -19,7 +19,7 @@ var maxRequests = policy.NewInt("max_requests_per_day", 50, policy.Setting[int]{
 
 var requestsMade = entity.OneRow[pb.RequestsMade]()
 
-// mayRequest and requested run on the person who asks. An app brings together whom it likes.
+// mayRequest and beforeDialogSideChanged run on the person who asks. An app brings together whom it likes.
 func mayRequest(v *entity.View, _ *pb.MayRequestRequest) (*pb.MayRequestResponse, error) {
 	made, _ := requestsMade.Get(v)
 	return &pb.MayRequestResponse{Yes: v.Caller().Key() != "" || !user.DailyQuota(maxRequests.Of(v)).Exhausted(v.Now(), made.GetCountsUntil())}, nil

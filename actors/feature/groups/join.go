@@ -178,7 +178,7 @@ func admit(tx *entity.Tx, w joinMethod, users ...string) error {
 	if err := conversation.Admit(tx, said, w.how, by, users...); err != nil {
 		return err
 	}
-	endRequestsOf(tx, users...) // After their dialogs have heard of it: see added.
+	endRequestsOf(tx, users...) // After their dialogs have heard of it: see onDialogJoined.
 	if w.link != 0 {
 		for _, user := range users {
 			useLink(tx, w.link, user)

@@ -37,7 +37,7 @@ type node struct {
 	host     *host.Host
 	tenant   entity.Tenant
 	requests int
-	maxJobs  int // MaxChores
+	maxJobs  int // MaxIndexJobs
 
 	atSync atomic.Pointer[func()] // runs before each fsync of the index
 }

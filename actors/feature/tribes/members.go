@@ -44,7 +44,7 @@ func onJoin(tx *entity.Tx, users []string, by uint32) error {
 	for _, id := range users {
 		m, _ := conversation.Member(tx, id)
 		founds := m.Role == pb.Role_OWNER
-		if id == tx.Caller().User { // Others must not learn how many tribes somebody has: see belongs.
+		if id == tx.Caller().User { // Others must not learn how many tribes somebody has: see syncMembership.
 			if err := requireRoom(tx, id, founds); err != nil {
 				return err
 			}
