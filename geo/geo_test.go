@@ -230,6 +230,9 @@ func grid(t *testing.T, r *rand.Rand, around Point, side, most float64) *Census 
 }
 
 func TestCensus_GridMapPassesSurvey(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	pentagons, _ := h3.Pentagons(Finest)
 	r := rand.New(rand.NewPCG(5, 1))
 	for _, g := range []struct {

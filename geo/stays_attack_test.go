@@ -16,6 +16,9 @@ var homes = flag.Int("homes", 300, "how many homes the attacker looks for")
 // An attacker sees the cell of somebody's phone at each of eight fixes a night, for 60 nights. They know the rule and
 // how fixes err, and compute the smallest area that holds 90 % of where the home may be.
 func TestStays_HidesHomeForSixtyNights(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	r := rand.New(rand.NewPCG(5, 6))
 	cell := At(louvre, Finest)
 	w := newAttacker(r, cell.Centre())

@@ -83,6 +83,9 @@ func TestComments_FoundOnlyByReaders(t *testing.T) {
 
 // The comments are hidden by a block, or with their post. There are more than a page looks at.
 func TestComments_HiddenDoNotAffectPaging(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	n := newNode(t)
 	in := n.tribe("ann", "eve")
 	do[*pb.JoinResponse](n, "bob", &pb.JoinRequest{ConversationId: in})

@@ -34,6 +34,9 @@ func (n *node) flood(groups int) (all []uint64) {
 
 // The clock makes each piece of work take a whole commit of the index, so that commits can be counted.
 func TestIndex_FloodDoesNotStarveOthers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, tenant := range []string{"acme", "other"} {
 		t.Run("from "+tenant, func(t *testing.T) {
 			n := newNode(t)

@@ -44,6 +44,9 @@ var (
 
 // History is the oracle: it shares nothing with search but the Reach.
 func TestSearch_MatchesHistory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for seed := range uint64(*games) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := &randomWorkload{node: newNode(t, "step_reads", 2000+int(seed%2)*8000), rng: rand.New(rand.NewPCG(seed, 0))}
@@ -465,6 +468,9 @@ func TestPaging_CanEndInsideBlock(t *testing.T) {
 
 // Each conversation gets some effort, whatever the others have taken. That must not add up without end.
 func TestPaging_SlowConversationsLoseNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	n := newNode(t)
 	words := strings.Repeat("é-", 60) + "ñ"
 	for range 250 {
@@ -507,6 +513,9 @@ func TestIndex_EditReadsOneMessage(t *testing.T) {
 }
 
 func TestIndex_EditsReadEachBlockOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	n := newNode(t)
 	in, rng := n.group("eve"), rand.New(rand.NewPCG(1, 2))
 	var last uint64
