@@ -82,7 +82,7 @@ func corruptions(size int) []corruption {
 
 // Whatever happens to one file of a store, either all acknowledged data is readable, or
 // the damage is detected, the file is named, and nothing is deleted.
-func TestADamagedStoreNeverLies(t *testing.T) {
+func TestCorruption_NeverReturnsWrongRows(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		whole, groups := oldStore(t, clean)
 		names, err := whole.List("db")
@@ -128,7 +128,7 @@ func TestADamagedStoreNeverLies(t *testing.T) {
 	}
 }
 
-func TestDamagedNamesInTheOptionsAreDamage(t *testing.T) {
+func TestCorruption_DetectedInOptionsFile(t *testing.T) {
 	for _, part := range []string{"comparer=", "merger="} {
 		disk := vfs.NewMem()
 		mustClose(t, mustOpen(t, small(disk)))

@@ -13,7 +13,7 @@ import (
 	"kith/actors/entity"
 )
 
-func TestAGroupIsAppliedInItsOrder(t *testing.T) {
+func TestCommit_AppliesWritesInOrder(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		group []entity.Write
@@ -125,7 +125,7 @@ func nilIfEmpty(s string) []byte {
 	return []byte(s)
 }
 
-func TestAStoreBehavesLikeAMap(t *testing.T) {
+func TestCommit_MatchesMapModel(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	fs := vfs.NewMem()
 	d := mustOpen(t, small(fs))
@@ -147,7 +147,7 @@ func TestAStoreBehavesLikeAMap(t *testing.T) {
 	mustClose(t, d)
 }
 
-func TestACommitThatReturnedSurvivesAPowerCut(t *testing.T) {
+func TestCommit_SurvivesPowerCut(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
 	mem := vfs.NewCrashableMem()
 	want := model{}
@@ -165,7 +165,7 @@ func TestACommitThatReturnedSurvivesAPowerCut(t *testing.T) {
 	}
 }
 
-func TestAPowerCutWithinACommitLeavesAllOfItOrNothing(t *testing.T) {
+func TestCommit_IsAtomicInPowerCut(t *testing.T) {
 	rng := rand.New(rand.NewPCG(9, 10))
 	all, nothing := 0, 0
 	var clone *vfs.MemFS
@@ -200,7 +200,7 @@ func TestAPowerCutWithinACommitLeavesAllOfItOrNothing(t *testing.T) {
 	}
 }
 
-func TestCommitOfAnEmptyGroupWritesNothing(t *testing.T) {
+func TestCommit_EmptyGroupWritesNothing(t *testing.T) {
 	syncs := 0
 	d := mustOpen(t, small(SyncHook(vfs.NewMem(), func() { syncs++ })))
 	syncs = 0
@@ -216,7 +216,7 @@ func TestCommitOfAnEmptyGroupWritesNothing(t *testing.T) {
 	mustClose(t, d)
 }
 
-func TestAGroupLargerThanTheMemtableIsStored(t *testing.T) {
+func TestCommit_StoresGroupLargerThanMemtable(t *testing.T) {
 	fs := vfs.NewMem()
 	d := mustOpen(t, small(fs))
 	var group []entity.Write

@@ -18,7 +18,7 @@ func onDisk(dir string) Config {
 	return Config{Dir: dir, CacheBytes: 1 << 20, MemTableBytes: 256 << 10}
 }
 
-func TestAReadOnlyStoreIsNotChanged(t *testing.T) {
+func TestReadOnly_ChangesNothing(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "db")
 	d := mustOpen(t, onDisk(dir))
 	mustCommit(t, d, row("a", "1"))
@@ -92,7 +92,7 @@ func (readOnlyFS) Create(name string, _ vfs.DiskWriteCategory) (vfs.File, error)
 	return nil, &fs.PathError{Op: "open", Path: name, Err: syscall.EROFS}
 }
 
-func TestABackupOnAReadOnlyDiskCanBeRead(t *testing.T) {
+func TestReadOnly_OpensOnReadOnlyDisk(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustOpen(t, small(mem))
 	mustCommit(t, d, row("a", "1"))
@@ -109,7 +109,7 @@ func TestABackupOnAReadOnlyDiskCanBeRead(t *testing.T) {
 	mustClose(t, d)
 }
 
-func TestACopyIsAnotherStoreWithTheSameRows(t *testing.T) {
+func TestCopy_HasSameRowsAndNewIncarnation(t *testing.T) {
 	from, to := filepath.Join(t.TempDir(), "db"), filepath.Join(t.TempDir(), "deep", "copy")
 	d := mustOpen(t, onDisk(from))
 	mustCommit(t, d, row("a", "1"))
@@ -140,7 +140,7 @@ func TestACopyIsAnotherStoreWithTheSameRows(t *testing.T) {
 }
 
 // The identity is copied last. Without it a copy is not a store.
-func TestAnInterruptedCopyDoesNotOpen(t *testing.T) {
+func TestCopy_InterruptedDoesNotOpen(t *testing.T) {
 	from, to := filepath.Join(t.TempDir(), "db"), filepath.Join(t.TempDir(), "copy")
 	mustClose(t, mustOpen(t, onDisk(from)))
 	if _, err := Copy(from, to, nil); err != nil {

@@ -88,7 +88,7 @@ func tear(before, after []byte, landed func(sector int) bool) []byte {
 	return b
 }
 
-func TestNoMessageMakesATornLogLookDamaged(t *testing.T) {
+func TestWAL_ForgedRecordInTornLogIsNotDamage(t *testing.T) {
 	rng := rand.New(rand.NewPCG(13, 14))
 	for first := range 20 { // every position that a forged chunk can have in its block
 		if first%5 != 0 && !*long {
@@ -144,7 +144,7 @@ func chunksOf(t *testing.T, b []byte, log uint32) (places []int) {
 	return places
 }
 
-func TestABadRecordBeforeAnotherIsNoticed(t *testing.T) {
+func TestWAL_DetectsBadRecordInMiddle(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	d := mustOpen(t, small(mem))
 	for i := range 40 {
@@ -171,7 +171,7 @@ func TestABadRecordBeforeAnotherIsNoticed(t *testing.T) {
 
 // If somebody restores the manifest of a backup together with its marker, Pebble would delete
 // all tables that it does not name.
-func TestAManifestFromABackupIsRefused(t *testing.T) {
+func TestManifest_RejectsOlderCopy(t *testing.T) {
 	fs := vfs.NewMem()
 	one := func(named string) (name string) {
 		t.Helper()
@@ -203,7 +203,7 @@ func TestAManifestFromABackupIsRefused(t *testing.T) {
 	}
 }
 
-func TestALogBeginsWithoutTheBytesOfAnOlderOne(t *testing.T) {
+func TestWAL_NewLogHasNoOldBytes(t *testing.T) {
 	disk := &reuseCounter{FS: vfs.NewMem()}
 	d := mustOpen(t, small(disk))
 	path, _ := newestLog(t, disk)

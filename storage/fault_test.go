@@ -74,7 +74,7 @@ func survivors(t *testing.T, r entity.Reader) int {
 	return rows / 3
 }
 
-func TestAFailedLogWriteIsNeverAcknowledged(t *testing.T) {
+func TestFault_FailedLogWriteIsNotAcknowledged(t *testing.T) {
 	for _, kind := range []errorfs.OpKind{errorfs.OpFileWrite, errorfs.OpFileSyncData, errorfs.OpFileSync} {
 		for n := 1; n <= 100; n += 1 + n/rounds(2, 8) {
 			mem := vfs.NewCrashableMem()
@@ -118,7 +118,7 @@ func TestAFailedLogWriteIsNeverAcknowledged(t *testing.T) {
 
 // A fault ends the process, wherever in Pebble it occurs, so this test starts child
 // processes. Each opens the store that the previous one has left.
-func TestAFailingDiskEndsTheProcessAndLosesNothing(t *testing.T) {
+func TestFault_FailingDiskExitsWithoutLoss(t *testing.T) {
 	if dir := os.Getenv("KITH_STORAGE_FAIL_DIR"); dir != "" {
 		commitUntilTheDiskFails(t, dir)
 		return
@@ -126,7 +126,7 @@ func TestAFailingDiskEndsTheProcessAndLosesNothing(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "db")
 	acked, refused, ended, whole := 0, 0, 0, 0
 	for n := 1; whole == 0; n += 1 + n/rounds(4, 10) {
-		child := exec.Command(os.Args[0], "-test.run=^TestAFailingDiskEndsTheProcessAndLosesNothing$")
+		child := exec.Command(os.Args[0], "-test.run=^TestFault_FailingDiskExitsWithoutLoss$")
 		child.Env = append(os.Environ(), "KITH_STORAGE_FAIL_DIR="+dir,
 			"KITH_STORAGE_FAIL_AT="+strconv.Itoa(n), "KITH_STORAGE_FIRST="+strconv.Itoa(acked))
 		var stderr bytes.Buffer
@@ -195,7 +195,7 @@ func commitUntilTheDiskFails(t *testing.T, dir string) {
 	mustClose(t, d)
 }
 
-func TestACommitThatDoesNotEndIsAFault(t *testing.T) {
+func TestFault_OnStuckCommit(t *testing.T) {
 	h, fs := holdSyncs(vfs.NewMem())
 	cfg := small(fs)
 	failed := make(chan error, 1)
@@ -226,7 +226,7 @@ func TestACommitThatDoesNotEndIsAFault(t *testing.T) {
 }
 
 // Otherwise a slow machine might never be able to open a store again after a crash.
-func TestOpenHasMoreTimeForLongLogs(t *testing.T) {
+func TestOpen_TimeoutGrowsWithLogSize(t *testing.T) {
 	fs := vfs.NewMem()
 	cfg := small(fs)
 	cfg.MemTableBytes = 64 << 20
@@ -239,7 +239,7 @@ func TestOpenHasMoreTimeForLongLogs(t *testing.T) {
 	mustClose(t, mustOpen(t, cfg))
 }
 
-func TestLowFollowsTheFreeSpace(t *testing.T) {
+func TestLow_TracksFreeSpace(t *testing.T) {
 	fs := vfs.NewMem()
 	cfg := small(fs)
 	cfg.MinFreeBytes = 100 << 20

@@ -45,7 +45,7 @@ func (o *outage) MaybeError(op errorfs.Op) error {
 // Whenever the power fails, even while the store is being opened after an earlier power
 // cut, it can be opened again, has everything that was acknowledged, and is not
 // reported as damaged.
-func TestAStoreOpensAfterEveryPowerCut(t *testing.T) {
+func TestOpen_SucceedsAfterEveryPowerCut(t *testing.T) {
 	for seed := range uint64(rounds(25, 1000)) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		disk, groups := vfs.NewCrashableMem(), int64(0)

@@ -11,7 +11,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-func TestMetricsCountAndFollowTheNamingRules(t *testing.T) {
+func TestMetrics_CountAndFollowNamingRules(t *testing.T) {
 	fs := vfs.NewMem()
 	fs.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: 5 << 30, TotalBytes: 10 << 30})
 	d := mustOpen(t, small(fs))
@@ -77,7 +77,7 @@ func values(t *testing.T, d *DB) map[string]float64 {
 }
 
 // Pebble counts nanoseconds.
-func TestFsyncsAreInSeconds(t *testing.T) {
+func TestMetrics_FsyncsAreInSeconds(t *testing.T) {
 	h := prometheus.NewHistogram(prometheus.HistogramOpts{Buckets: []float64{float64(5 * time.Millisecond)}})
 	h.Observe(float64(2 * time.Millisecond))
 	var m dto.Metric

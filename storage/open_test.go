@@ -109,7 +109,7 @@ func read(t testing.TB, fs vfs.FS, path string) []byte {
 	return b
 }
 
-func TestAStoreKeepsItsRowsAndItsIncarnation(t *testing.T) {
+func TestOpen_KeepsRowsAndIncarnation(t *testing.T) {
 	fs := vfs.NewMem()
 	d := mustOpen(t, small(fs))
 	born := d.Incarnation()
@@ -131,7 +131,7 @@ func TestAStoreKeepsItsRowsAndItsIncarnation(t *testing.T) {
 	}
 }
 
-func TestTheIncarnationComesFromRandom(t *testing.T) {
+func TestIncarnation_ComesFromRandom(t *testing.T) {
 	draw := func(seed string) uint64 {
 		cfg := small(vfs.NewMem())
 		cfg.Random = strings.NewReader(strings.Repeat(seed, 5))
@@ -149,7 +149,7 @@ func TestTheIncarnationComesFromRandom(t *testing.T) {
 	}
 }
 
-func TestASecondOpeningIsRefused(t *testing.T) {
+func TestOpen_RejectsSecondOpen(t *testing.T) {
 	fs := vfs.NewMem()
 	d := mustOpen(t, small(fs))
 	if _, err := Open(small(fs)); !errors.Is(err, ErrInUse) {
@@ -159,7 +159,7 @@ func TestASecondOpeningIsRefused(t *testing.T) {
 	mustClose(t, mustOpen(t, small(fs)))
 }
 
-func TestASecondOpeningByAnotherNameIsRefused(t *testing.T) {
+func TestOpen_RejectsSecondOpenByOtherPath(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "db")
 	link := filepath.Join(t.TempDir(), "link")
 	if err := os.Symlink(dir, link); err != nil {
@@ -174,7 +174,7 @@ func TestASecondOpeningByAnotherNameIsRefused(t *testing.T) {
 	mustClose(t, d)
 }
 
-func TestASecondProcessIsRefused(t *testing.T) {
+func TestOpen_RejectsSecondProcess(t *testing.T) {
 	if dir := os.Getenv("KITH_STORAGE_OPEN"); dir != "" {
 		_, err := Open(Config{Dir: dir})
 		if errors.Is(err, ErrInUse) {
@@ -185,7 +185,7 @@ func TestASecondProcessIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	d := mustOpen(t, Config{Dir: dir})
 	defer mustClose(t, d)
-	other := exec.Command(os.Args[0], "-test.run=^TestASecondProcessIsRefused$")
+	other := exec.Command(os.Args[0], "-test.run=^TestOpen_RejectsSecondProcess$")
 	other.Env = append(os.Environ(), "KITH_STORAGE_OPEN="+dir)
 	out, err := other.CombinedOutput()
 	if code := other.ProcessState.ExitCode(); code != 7 {
@@ -193,7 +193,7 @@ func TestASecondProcessIsRefused(t *testing.T) {
 	}
 }
 
-func TestAStoreOfAnotherVersionIsRefused(t *testing.T) {
+func TestOpen_RejectsOtherVersion(t *testing.T) {
 	fs := vfs.NewMem()
 	mustClose(t, mustOpen(t, small(fs)))
 	for _, format := range []uint64{FormatVersion - 1, FormatVersion + 1} {
@@ -214,7 +214,7 @@ func TestAStoreOfAnotherVersionIsRefused(t *testing.T) {
 	}
 }
 
-func TestADamagedIdentityIsRefused(t *testing.T) {
+func TestOpen_RejectsDamagedIdentity(t *testing.T) {
 	fs := vfs.NewMem()
 	mustClose(t, mustOpen(t, small(fs)))
 	whole := read(t, fs, "db/KITH")
@@ -236,7 +236,7 @@ func TestADamagedIdentityIsRefused(t *testing.T) {
 	mustClose(t, mustOpen(t, small(fs)))
 }
 
-func TestAStoreThatLostItsDataIsNotTakenForNew(t *testing.T) {
+func TestOpen_DetectsLostData(t *testing.T) {
 	fs := vfs.NewMem()
 	d := mustOpen(t, small(fs))
 	mustCommit(t, d, row("a", "1"))
@@ -257,7 +257,7 @@ func TestAStoreThatLostItsDataIsNotTakenForNew(t *testing.T) {
 	}
 }
 
-func TestAForeignDirectoryIsRefusedAndLeftAlone(t *testing.T) {
+func TestOpen_LeavesForeignDirectoryUntouched(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "MANIFEST-000001"), []byte("another's"), 0o600); err != nil {
 		t.Fatal(err)
@@ -272,7 +272,7 @@ func TestAForeignDirectoryIsRefusedAndLeftAlone(t *testing.T) {
 	}
 }
 
-func TestAMissingStoreIsMadeOnlyIfAsked(t *testing.T) {
+func TestOpen_HonorsMustExist(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{dir, filepath.Join(dir, "deeper", "db")} {
 		if _, err := Open(Config{Dir: name, MustExist: true}); !errors.Is(err, ErrMissing) {
@@ -287,7 +287,7 @@ func TestAMissingStoreIsMadeOnlyIfAsked(t *testing.T) {
 	mustClose(t, mustOpen(t, Config{Dir: filepath.Join(dir, "deeper", "db"), MustExist: true}))
 }
 
-func TestAFullDiskIsRefusedAtOnce(t *testing.T) {
+func TestOpen_RejectsFullDisk(t *testing.T) {
 	fs := vfs.NewMem()
 	mustClose(t, mustOpen(t, small(fs)))
 	fs.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: 100, TotalBytes: 1 << 30})
@@ -298,7 +298,7 @@ func TestAFullDiskIsRefusedAtOnce(t *testing.T) {
 	mustClose(t, mustOpen(t, small(fs)))
 }
 
-func TestACheckpointIsAnotherIncarnation(t *testing.T) {
+func TestIncarnation_DiffersInCheckpoint(t *testing.T) {
 	fs := vfs.NewMem()
 	d := mustOpen(t, small(fs))
 	mustCommit(t, d, row("a", "1"))
@@ -341,7 +341,7 @@ func (e everySync) MaybeError(op errorfs.Op) error {
 	return nil
 }
 
-func TestAnInterruptedCreationIsRepeated(t *testing.T) {
+func TestOpen_RetriesInterruptedCreation(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for round := range 3 {
 		var clones []*vfs.MemFS

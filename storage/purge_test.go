@@ -54,7 +54,7 @@ func compactEverything(t *testing.T, d *DB) {
 	}
 }
 
-func TestAfterAPurgeNoFileHasWhatWasDeleted(t *testing.T) {
+func TestPurge_RemovesDeletedDataFromFiles(t *testing.T) {
 	for name, live := range map[string]func(*testing.T, *DB){
 		"in the log": func(t *testing.T, d *DB) {
 			mustCommit(t, d, row("a", canary))
@@ -111,7 +111,7 @@ func TestAfterAPurgeNoFileHasWhatWasDeleted(t *testing.T) {
 	}
 }
 
-func TestAPurgeWaitsForWhoeverStillReads(t *testing.T) {
+func TestPurge_WaitsForOpenViews(t *testing.T) {
 	t.Parallel()
 	d := searchable(t, vfs.NewMem())
 	mustCommit(t, d, row("a", canary))
@@ -128,7 +128,7 @@ func TestAPurgeWaitsForWhoeverStillReads(t *testing.T) {
 }
 
 // The power fails at some change of the disk, while one goroutine purges and another commits.
-func TestAPurgeLosesNoCommit(t *testing.T) {
+func TestPurge_LosesNoCommit(t *testing.T) {
 	t.Parallel()
 	var all sync.WaitGroup
 	var cuts atomic.Int64
@@ -171,7 +171,7 @@ func TestAPurgeLosesNoCommit(t *testing.T) {
 	}
 }
 
-func TestPiecesEncloseAllTables(t *testing.T) {
+func TestPurge_ChunksCoverAllTables(t *testing.T) {
 	var tables []pebble.SSTableInfo
 	for _, last := range []string{"e", "a", "c", "b", "e", "d"} {
 		var one pebble.SSTableInfo
@@ -205,7 +205,7 @@ func BenchmarkPurge(b *testing.B) {
 }
 
 // Each attempt would add tables that cannot be compacted, until Pebble stops all writes.
-func TestADamagedStoreIsNotPurged(t *testing.T) {
+func TestPurge_FailsOnDamagedStore(t *testing.T) {
 	t.Parallel()
 	cfg := onDisk(filepath.Join(t.TempDir(), "db"))
 	cfg.Logger = slog.New(slog.DiscardHandler)

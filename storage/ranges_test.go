@@ -15,7 +15,7 @@ import (
 
 // It commits random groups as they are, and with as many ranges as possible deleted row by
 // row. The results must be the same.
-func TestDeletingARangeRowByRowGivesTheSameResult(t *testing.T) {
+func TestRangeDelete_PointDeletesAreEquivalent(t *testing.T) {
 	for _, limit := range []int{0, 1, 7, 30, maxPointDeletes} {
 		rng := rand.New(rand.NewPCG(uint64(limit), 1))
 		d := mustOpen(t, small(vfs.NewMem()))
@@ -39,7 +39,7 @@ func TestDeletingARangeRowByRowGivesTheSameResult(t *testing.T) {
 	}
 }
 
-func TestALargeRangeIsDeletedAsOne(t *testing.T) {
+func TestRangeDelete_LargeRangeStaysOneWrite(t *testing.T) {
 	d := mustOpen(t, small(vfs.NewMem()))
 	defer mustClose(t, d)
 	for i := range 10 {

@@ -90,7 +90,7 @@ func (f *smallFile) Write(b []byte) (int, error) {
 
 func (f *smallFile) Preallocate(at, size int64) error { return f.on.take(f.name, at+size) }
 
-func TestAStoreOpensOnAFullDiskForReadsAndDeletions(t *testing.T) {
+func TestReserve_AllowsReadsAndDeletesOnFullDisk(t *testing.T) {
 	disk := &smallDisk{FS: vfs.NewMem(), room: 64 << 20, taken: map[string]int64{}}
 	cfg := small(disk)
 	cfg.MinFreeBytes = 8 << 20
@@ -133,7 +133,7 @@ func TestAStoreOpensOnAFullDiskForReadsAndDeletions(t *testing.T) {
 	mustClose(t, mustOpen(t, cfg))
 }
 
-func TestAReleasedReserveIsNotTakenBackAtOnce(t *testing.T) {
+func TestReserve_IsNotRecreatedImmediately(t *testing.T) {
 	disk := &smallDisk{FS: vfs.NewMem(), room: 64 << 20, taken: map[string]int64{}}
 	cfg := small(disk)
 	cfg.MinFreeBytes = 1 << 20

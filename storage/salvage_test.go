@@ -54,7 +54,7 @@ func damageFile(t *testing.T, path string) {
 	}
 }
 
-func TestWhatIsLeftOfADamagedStoreIsSaved(t *testing.T) {
+func TestSalvage_SavesReadableRows(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "db")
 	d := mustOpen(t, onDisk(dir))
 	const groups = 300
@@ -102,7 +102,7 @@ func TestWhatIsLeftOfADamagedStoreIsSaved(t *testing.T) {
 	mustClose(t, saved)
 }
 
-func TestABlockThatCannotBeReadFailsItsReadersOnly(t *testing.T) {
+func TestCorruption_UnreadableBlockFailsOnlyItsReaders(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustOpen(t, small(mem))
 	mustCommit(t, d, row("a", "1"))
@@ -138,7 +138,7 @@ func TestABlockThatCannotBeReadFailsItsReadersOnly(t *testing.T) {
 
 // This must work for every way to copy and restore: a new directory may contain the original
 // file, and the original directory may have been refilled.
-func TestARestoredStoreGetsANewIncarnation(t *testing.T) {
+func TestIncarnation_ChangesOnRestore(t *testing.T) {
 	for _, c := range []struct{ copy, back string }{
 		{"cp -a db older", "mv db newer; cp -a older db"},
 		{"cp -al db older", "mv db newer; mv older db"},
@@ -184,7 +184,7 @@ func TestARestoredStoreGetsANewIncarnation(t *testing.T) {
 }
 
 // A copy that replaces a deleted store often gets the same inodes.
-func TestACopyInThePlaceOfTheOriginalIsRecognized(t *testing.T) {
+func TestIncarnation_ChangesWhenCopyReplacesOriginal(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "db")
 	mustClose(t, mustOpen(t, onDisk(dir)))
 	known := map[uint64]bool{}
@@ -207,7 +207,7 @@ func TestACopyInThePlaceOfTheOriginalIsRecognized(t *testing.T) {
 }
 
 // Whatever part of a copy survives a power cut, no empty store is created in its place.
-func TestAnInterruptedCopyDoesNotBecomeAnEmptyStore(t *testing.T) {
+func TestCopy_InterruptedDoesNotBecomeEmptyStore(t *testing.T) {
 	from, to := filepath.Join(t.TempDir(), "db"), filepath.Join(t.TempDir(), "deep", "copy")
 	d := mustOpen(t, onDisk(from))
 	mustCommit(t, d, row("a", "1"))
@@ -244,7 +244,7 @@ func TestAnInterruptedCopyDoesNotBecomeAnEmptyStore(t *testing.T) {
 
 // If the power fails while a data folder is created from a copy, a server that starts there
 // must not create an empty store.
-func TestADataFolderAppearsTogetherWithItsStore(t *testing.T) {
+func TestCopy_CreatesParentAtomically(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	mem, half, whole := vfs.NewCrashableMem(), 0, 0
 	cut := func() {
@@ -294,7 +294,7 @@ func noLogs() *errorfs.Toggle {
 	})}
 }
 
-func TestALogThatCannotBeCreatedIsAFault(t *testing.T) {
+func TestFault_OnFailedLogCreation(t *testing.T) {
 	if dir := os.Getenv("KITH_STORAGE_NO_LOG"); dir != "" {
 		disk := noLogs()
 		cfg := onDisk(dir)
@@ -305,7 +305,7 @@ func TestALogThatCannotBeCreatedIsAFault(t *testing.T) {
 			mustCommit(t, d, numbered(i)...)
 		}
 	}
-	child := exec.Command(os.Args[0], "-test.run=^TestALogThatCannotBeCreatedIsAFault$")
+	child := exec.Command(os.Args[0], "-test.run=^TestFault_OnFailedLogCreation$")
 	child.Env = append(os.Environ(), "KITH_STORAGE_NO_LOG="+filepath.Join(t.TempDir(), "db"))
 	out, _ := child.CombinedOutput() // The exit code is checked below.
 	if code := child.ProcessState.ExitCode(); code != ExitFault || bytes.Contains(out, []byte("panic")) || !bytes.Contains(out, []byte("begin a log")) {
@@ -314,7 +314,7 @@ func TestALogThatCannotBeCreatedIsAFault(t *testing.T) {
 }
 
 // If the process continues after the fault, Pebble must not end it.
-func TestPebbleDoesNotSeeThatALogCannotBeCreated(t *testing.T) {
+func TestFault_LogCreationErrorIsHiddenFromPebble(t *testing.T) {
 	disk := noLogs()
 	cfg := small(errorfs.Wrap(vfs.NewMem(), disk))
 	cfg.Fatal = func(error) {}
@@ -333,7 +333,7 @@ func TestPebbleDoesNotSeeThatALogCannotBeCreated(t *testing.T) {
 	}
 }
 
-func TestADamagedTableDoesNotBlockCompactions(t *testing.T) {
+func TestCorruption_DoesNotBlockCompactions(t *testing.T) {
 	mem := vfs.NewMem()
 	d := mustOpen(t, small(mem))
 	for i := range 90 {
@@ -371,7 +371,7 @@ func TestADamagedTableDoesNotBlockCompactions(t *testing.T) {
 }
 
 // Each read of a bad block is slow, because Pebble looks for a flipped bit.
-func TestAGapIsMeasuredOnce(t *testing.T) {
+func TestSalvage_MeasuresGapOnce(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "db")
 	d := mustOpen(t, onDisk(dir))
 	for i := range 300 {

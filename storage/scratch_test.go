@@ -8,7 +8,7 @@ import (
 	"kith/actors/entity"
 )
 
-func TestAPowerCutLeavesNoScratchAheadOfItsStore(t *testing.T) {
+func TestScratch_NeverAheadOfStoreAfterPowerCut(t *testing.T) {
 	disk := vfs.NewCrashableMem()
 	d := mustOpen(t, Config{FS: disk, Dir: "store"})
 	defer mustClose(t, d)

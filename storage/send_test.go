@@ -24,7 +24,7 @@ func mustApply(t *testing.T, d *DB, group ...entity.Write) {
 	}
 }
 
-func TestAnAppliedGroupIsReadAtOnceAndDurableAfterSync(t *testing.T) {
+func TestApply_VisibleAtOnceAndDurableAfterSync(t *testing.T) {
 	disk := vfs.NewCrashableMem()
 	d := mustOpen(t, small(disk))
 	defer mustClose(t, d)
@@ -110,14 +110,14 @@ func received(t *testing.T, stream []byte) (rows string, incarnation uint64, err
 	return rows, d.Incarnation(), errors.Join(err, d.Close())
 }
 
-func TestAReceivedStoreHasAllThatWasApplied(t *testing.T) {
+func TestReceive_HasAllAppliedWrites(t *testing.T) {
 	stream, _ := sent(t)
 	if rows, incarnation, err := received(t, stream); rows != sentRows || incarnation != 77 || err != nil {
 		t.Errorf("the copy has %q and the incarnation %d (%v), want %q and 77", rows, incarnation, err, sentRows)
 	}
 }
 
-func TestAStreamThatEndsEarlyIsRefused(t *testing.T) {
+func TestReceive_RejectsTruncatedStream(t *testing.T) {
 	stream, files := sent(t)
 	const header = 512
 	for name, at := range files {
@@ -129,7 +129,7 @@ func TestAStreamThatEndsEarlyIsRefused(t *testing.T) {
 	}
 }
 
-func TestADamagedStreamNeverMakesAStoreWithOtherRows(t *testing.T) {
+func TestReceive_DamagedStreamYieldsNoWrongRows(t *testing.T) {
 	stream, files := sent(t)
 	for name, at := range files {
 		for _, place := range []int{at[0] - 500, at[0], (at[0] + at[1]) / 2, at[1] - 20} {
@@ -142,7 +142,7 @@ func TestADamagedStreamNeverMakesAStoreWithOtherRows(t *testing.T) {
 	}
 }
 
-func TestAStreamCannotWriteOutsideOfItsFolder(t *testing.T) {
+func TestReceive_RejectsPathTraversal(t *testing.T) {
 	for _, name := range []string{"../escaped", "..", "/escaped", "below/escaped"} {
 		var stream bytes.Buffer
 		out := tar.NewWriter(&stream)

@@ -30,7 +30,7 @@ func holdSyncs(fs vfs.FS) (*blockedStore, vfs.FS) {
 	})
 }
 
-func TestNobodySeesAGroupBeforeItsCommitReturned(t *testing.T) {
+func TestView_HidesUnfinishedCommit(t *testing.T) {
 	h, fs := holdSyncs(vfs.NewMem())
 	d := mustOpen(t, small(fs))
 	mustCommit(t, d, row("a", "1"), row("b", "1"))
@@ -83,7 +83,7 @@ func TestNobodySeesAGroupBeforeItsCommitReturned(t *testing.T) {
 
 // Each group writes its number into every row. So a reader that sees two different
 // numbers has seen parts of two groups.
-func TestReadersSeeWholeGroupsInOrderWhileOthersCommit(t *testing.T) {
+func TestView_ShowsWholeGroupsInOrder(t *testing.T) {
 	const rows, groups, readers = 50, 100, 3
 	d := mustOpen(t, small(vfs.NewMem()))
 	group := func(n uint64) []entity.Write {
@@ -155,7 +155,7 @@ func readGroup(t *testing.T, d *DB, reverse bool, rows int) (n uint64, whole boo
 	return n, whole && seen == rows
 }
 
-func TestAnOldViewLastsThroughFlushesAndCompactions(t *testing.T) {
+func TestView_SurvivesFlushAndCompaction(t *testing.T) {
 	d := mustOpen(t, small(vfs.NewMem()))
 	mustCommit(t, d, row("a", "first"), row("b", "first"))
 	v := d.View()
@@ -174,7 +174,7 @@ func TestAnOldViewLastsThroughFlushesAndCompactions(t *testing.T) {
 	mustClose(t, d)
 }
 
-func TestCloseRefusesWhileAViewIsOpen(t *testing.T) {
+func TestView_PreventsClose(t *testing.T) {
 	d := mustOpen(t, small(vfs.NewMem()))
 	v := d.View()
 	mustCommit(t, d, row("a", "1"))
@@ -188,7 +188,7 @@ func TestCloseRefusesWhileAViewIsOpen(t *testing.T) {
 	mustClose(t, d)
 }
 
-func TestClosingAViewTwiceIsABug(t *testing.T) {
+func TestView_DoubleClosePanics(t *testing.T) {
 	d := mustOpen(t, small(vfs.NewMem()))
 	v := d.View()
 	if err := v.Close(); err != nil {
@@ -205,7 +205,7 @@ func TestClosingAViewTwiceIsABug(t *testing.T) {
 }
 
 // Close fails if an iterator or a snapshot is still open.
-func TestScansLeaveNoIteratorsOpen(t *testing.T) {
+func TestView_ScanLeaksNoIterators(t *testing.T) {
 	d := mustOpen(t, small(vfs.NewMem()))
 	mustCommit(t, d, row("a", "1"), row("b", "2"))
 	// These are more concurrent scans than a view keeps iterators for.
@@ -235,7 +235,7 @@ func nestScans(t *testing.T, d *DB, depth int) {
 	}
 }
 
-func TestGetGivesTheCallersOwnCopy(t *testing.T) {
+func TestView_GetReturnsCopy(t *testing.T) {
 	d := mustOpen(t, small(vfs.NewMem()))
 	mustCommit(t, d, row("a", "1"), row("e", ""))
 	a, _, err := d.Get([]byte("a"))

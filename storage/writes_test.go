@@ -12,7 +12,7 @@ import (
 	"kith/actors/entity"
 )
 
-func TestTablesAreWrittenInLargePieces(t *testing.T) {
+func TestBufferedTable_BatchesWrites(t *testing.T) {
 	mem := vfs.NewMem()
 	var writes atomic.Int64
 	count := errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -54,7 +54,7 @@ func TestTablesAreWrittenInLargePieces(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrittenToATableIsInItsFile(t *testing.T) {
+func TestBufferedTable_FlushesToFile(t *testing.T) {
 	want := bytes.Repeat([]byte("0123456789"), tableWriteBytes/8) // more than one piece
 	for name, end := range map[string]func(vfs.File) error{
 		"Sync":     vfs.File.Sync,

@@ -66,7 +66,7 @@ var everyKindOfWrite = []entity.Write{
 	{Key: []byte("put"), Val: []byte("value")}, {Key: []byte("empty"), Val: []byte{}}, {Key: []byte("deleted")}, {Key: []byte("from"), End: []byte("to")},
 }
 
-func TestAnEntryKeepsEveryKindOfWrite(t *testing.T) {
+func TestEntry_RoundTripsEveryKindOfWrite(t *testing.T) {
 	data := encodeWrites(everyKindOfWrite)
 	if got, err := decodeWrites(data); err != nil || !reflect.DeepEqual(got, everyKindOfWrite) {
 		t.Errorf("the writes are %#v (%v), want %#v", got, err, everyKindOfWrite)

@@ -2,7 +2,7 @@ package cluster
 
 import "testing"
 
-func TestAnOldAddressInTheRosterDoesNotReplaceWhatANodeHasSaid(t *testing.T) {
+func TestPeer_KeepsAnnouncedAddressOverStaleOne(t *testing.T) {
 	p := &peer{}
 	p.listedAt("old")
 	p.addr.Store(new("said")) // It has opened a stream, and its first pulse is on its way.

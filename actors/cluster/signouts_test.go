@@ -8,7 +8,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestAQueryThatASignOutHasOvertakenGetsNoReply(t *testing.T) {
+func TestSignOut_WithholdsReplyOfRacingQuery(t *testing.T) {
 	for device, withheld := range map[string]bool{"stolen": true, "phone": false} {
 		g, ann := &group{}, entity.UserCaller(1, "ann", device)
 		g.machine.signOuts.signedOut = func(*entity.Event) func(string) bool { return func(d string) bool { return d == "stolen" } }

@@ -84,14 +84,14 @@ func (s *simulation) membership(m rafttest.Members) *membership {
 }
 
 // Nothing that was sent to anybody by any node may be lost, doubled, reordered, or shown to people who may not see it.
-func TestSimulatedClustersAreLikeOneServer(t *testing.T) {
+func TestSimulatedCluster_BehavesLikeOneServer(t *testing.T) {
 	rafttest.Seeds(t, "./actors/cluster", 2, func(o rafttest.Options) error {
 		_, err := simulate(t, o, *steps, mutant.None)
 		return err
 	})
 }
 
-func TestSimulatedClustersRepeatWithTheirSeed(t *testing.T) {
+func TestSimulatedCluster_IsDeterministic(t *testing.T) {
 	const few = 500
 	first, err := simulate(t, rafttest.Options{Seed: 1}, few, mutant.None)
 	second, again := simulate(t, rafttest.Options{Seed: 1}, few, mutant.None)

@@ -12,7 +12,7 @@ import (
 	"kith/actors/sim"
 )
 
-func TestEveryEventSurvivesTheWayToAnotherServer(t *testing.T) {
+func TestEvent_MarshalRoundTrips(t *testing.T) {
 	r, err := Registry()
 	if err != nil {
 		t.Fatal(err)

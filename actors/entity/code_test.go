@@ -6,7 +6,7 @@ import (
 )
 
 // Clients depend on every number here: it may grow and must not change.
-func TestCodesMeanTheSameForEver(t *testing.T) {
+func TestCode_NumbersAreStable(t *testing.T) {
 	want := []string{
 		"internal 500 100", "invalid 400 107", "unauthorized 401 101", "denied 403 103", "not_found 404 404",
 		"conflict 409 409", "too_large 413 413", "expired 410 410", "exhausted 429 111", "overloaded 503 503",

@@ -18,7 +18,7 @@ func field(name string, number int32, kind descriptorpb.FieldDescriptorProto_Typ
 	}
 }
 
-func TestATableThatContradictsItselfStartsNoServer(t *testing.T) {
+func TestSchema_RejectsContradictoryTable(t *testing.T) {
 	type parts = []pb.Table_Part
 	const seq, member, hour, text, rest = pb.Table_SEQ, pb.Table_MEMBER, pb.Table_HOUR, pb.Table_TEXT, pb.Table_REST
 	for _, c := range []struct {

@@ -12,7 +12,7 @@ func (emptyRow) Scan(lower, _ []byte, _ bool, yield func(key, val []byte) bool) 
 	return nil
 }
 
-func TestAnEmptyRowStillExistsAfterAScan(t *testing.T) {
+func TestMemory_EmptyRowSurvivesScan(t *testing.T) {
 	m, key := NewMemory(Ref{}, func() (Reader, func()) { return emptyRow{}, func() {} }), []byte("key")
 	m.scanOverlay(key, nil, false, map[string]*slot{}, nil, func([]byte, *slot) bool { return true })
 	if m.get(key).val == nil {

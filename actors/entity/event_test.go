@@ -14,7 +14,7 @@ import (
 )
 
 // The format of an event row is for ever: this is what old stores hold.
-func TestTheFormatOfAnEventRowIsGolden(t *testing.T) {
+func TestEventRow_FormatIsGolden(t *testing.T) {
 	text, err := os.ReadFile("testdata/event_row.hex")
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func FuzzParseEvent(f *testing.F) {
 	})
 }
 
-func TestADamagedRowIsNoEvent(t *testing.T) {
+func TestEventRow_RejectsDamagedRow(t *testing.T) {
 	whole := entity.AppendEvent(7, entity.Header{Class: pb.Class_HISTORY, Number: 0x7000, Ordinal: 1, At: 1}, nil)
 	for name, damage := range map[string]func(row []byte) []byte{
 		"empty":             func([]byte) []byte { return nil },
@@ -105,7 +105,7 @@ func (w *fixture) damage(seq uint64, change func(row []byte) []byte) {
 	}
 }
 
-func TestABodyThatCannotBeReadPoisonsNothingElse(t *testing.T) {
+func TestEventRow_UnreadableBodyIsIsolated(t *testing.T) {
 	w := newFixture(t)
 	w.must(Allow(&Grant{UserId: "ann", Number: 3, Readable: []*Span{{From: 1}}}))
 	w.must(Say("a"), Say("b"), Say("c"), Note(2), Say("d"))
@@ -162,7 +162,7 @@ func (w *fixture) rewind(seq uint64) {
 	w.restart()
 }
 
-func TestADamagedHeaderIsAFault(t *testing.T) {
+func TestEventRow_DamagedHeaderIsFault(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("a"), Say("b"))
 	w.damage(2, func(row []byte) []byte { row[0] = 99; return row })
@@ -189,7 +189,7 @@ func TestADamagedHeaderIsAFault(t *testing.T) {
 	}
 }
 
-func TestADamagedRowOfATableIsAFault(t *testing.T) {
+func TestTable_DamagedRowIsFault(t *testing.T) {
 	w := newFixture(t)
 	w.must(Set("a", 1), Say("x"))
 	key := entity.RowKey(one, countTable, entity.Key(nil).Str("a"))

@@ -8,7 +8,7 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-func TestAFrozenRowThatWasChangedIsFound(t *testing.T) {
+func TestTable_DetectsModifiedFrozenRow(t *testing.T) {
 	for name, restart := range map[string]bool{"put": false, "read": true} {
 		w := newFixture(t)
 		w.must(Set("a", 1), Set("b", 2), Say("x"))
@@ -28,7 +28,7 @@ func TestAFrozenRowThatWasChangedIsFound(t *testing.T) {
 
 // A Scan yields the rows as they were when it began, whatever is put and
 // deleted while it runs.
-func TestRowsMayChangeWhileAScanOfThemRuns(t *testing.T) {
+func TestTable_AllowsWritesDuringScan(t *testing.T) {
 	table := entity.TableBy[CountKey]()
 	key := func(s string) CountKey { return CountKey{Text: s} }
 	var seen []string
@@ -63,7 +63,7 @@ func TestRowsMayChangeWhileAScanOfThemRuns(t *testing.T) {
 	}
 }
 
-func TestAPageBeginsWhereTheLastOneEnded(t *testing.T) {
+func TestPaging_ContinuesAfterCursor(t *testing.T) {
 	var from uint64
 	var items int
 	var refused error

@@ -11,7 +11,7 @@ import (
 )
 
 // Shards are for ever: a store's rows lie by them.
-func TestShardsAndNumbersAreGolden(t *testing.T) {
+func TestKey_ShardsAndNumbersAreGolden(t *testing.T) {
 	for _, c := range []struct {
 		ref   entity.Ref
 		shard uint16
@@ -43,7 +43,7 @@ func TestShardsAndNumbersAreGolden(t *testing.T) {
 	}
 }
 
-func TestNumbersDependOnEveryPart(t *testing.T) {
+func TestKey_NumbersDependOnEveryPart(t *testing.T) {
 	if (entity.Secret{}).DirectNumber(1, "ann", "bob") != (entity.Secret{}).DirectNumber(1, "bob", "ann") {
 		t.Error("a pair has two conversations")
 	}
@@ -65,7 +65,7 @@ func TestNumbersDependOnEveryPart(t *testing.T) {
 	}
 }
 
-func TestShardsAreEven(t *testing.T) {
+func TestKey_ShardsAreBalanced(t *testing.T) {
 	var users, conversations [entity.Shards]int
 	for id := range uint64(64_000) {
 		users[entity.Ref{Tenant: 1, Kind: pb.Kind_USER, ID: id}.Shard()]++
@@ -80,7 +80,7 @@ func TestShardsAreEven(t *testing.T) {
 	}
 }
 
-func TestTheKeyOfAMessageIsShort(t *testing.T) {
+func TestKey_MessageKeyIsShort(t *testing.T) {
 	ref := entity.Conversation(1<<32-1, 1<<entity.NumberBits-1)
 	if n := len(entity.LogKey(ref, 1<<63)); n > 32 {
 		t.Errorf("%d bytes, want at most 32", n)
@@ -122,7 +122,7 @@ func FuzzKeysSortAsTheirParts(f *testing.F) {
 	})
 }
 
-func TestAShardsOwnRowsComeBeforeItsEntities(t *testing.T) {
+func TestKey_SystemRowsSortFirst(t *testing.T) {
 	for id := range uint64(1000) {
 		ref := entity.Conversation(1, id)
 		_, end := entity.System(ref.Shard(), 0x7FFF)

@@ -8,7 +8,7 @@ import (
 	"kith/actors/policy"
 )
 
-func TestEachProfileIsValidAndHasItsName(t *testing.T) {
+func TestLimits_ValidInEveryProfile(t *testing.T) {
 	names := policy.ProfileNames()
 	if want := []string{"kaliu", "baba", "easemob", "chatters", "dev", "bench"}; !slices.Equal(names, want) {
 		t.Errorf("ProfileNames = %q, want %q", names, want)
@@ -27,7 +27,7 @@ func TestEachProfileIsValidAndHasItsName(t *testing.T) {
 	}
 }
 
-func TestAKeyHasTheValueOfItsProfileUntilItIsSet(t *testing.T) {
+func TestLimits_DefaultToProfileValue(t *testing.T) {
 	p, _ := policy.Profile("kaliu")
 	if got := TokenMaxTTL.Of(&p); got != 30*day {
 		t.Errorf("token_max_life is %v in kaliu, want 30 days", got)
@@ -46,7 +46,7 @@ func TestAKeyHasTheValueOfItsProfileUntilItIsSet(t *testing.T) {
 	}
 }
 
-func TestToReadAKeyAllocatesNothing(t *testing.T) {
+func TestLimits_ReadDoesNotAllocate(t *testing.T) {
 	p, _ := policy.Profile("dev")
 	v, sum := &View{policy: &p}, 0
 	if n := testing.AllocsPerRun(100, func() { sum += StepReads.Of(v) }); n != 0 || sum == 0 {

@@ -22,7 +22,7 @@ func (w *fixture) allow(hidden []uint64, spans ...uint64) {
 	w.must(Allow(g))
 }
 
-func TestAPageHasAHoleWhereTheViewerMayNotRead(t *testing.T) {
+func TestReplay_ReplacesHiddenRangeWithHole(t *testing.T) {
 	w := newFixture(t)
 	for range 20 {
 		w.must(Say("x"))
@@ -69,7 +69,7 @@ func TestAPageHasAHoleWhereTheViewerMayNotRead(t *testing.T) {
 	}
 }
 
-func TestAReachIsItsIntervalsWithoutWhatIsHidden(t *testing.T) {
+func TestReadScope_ExcludesHiddenEvents(t *testing.T) {
 	spans := []*pb.Interval{{From: 2, Through: 3}, {From: 7, Through: 7}, {From: 9}}
 	r := entity.ReadScope{Intervals: spans, Hidden: func(seq uint64) bool { return seq == 3 || seq == 11 }}
 	for seq, want := range map[uint64]bool{0: false, 1: false, 2: true, 3: false, 4: false, 6: false, 7: true, 8: false, 9: true, 10: true, 11: false, 1 << 40: true} {
@@ -88,7 +88,7 @@ func TestAReachIsItsIntervalsWithoutWhatIsHidden(t *testing.T) {
 }
 
 // What a viewer gets page by page is what their reach allows, and each seq once.
-func TestPagesTogetherAreTheWholeReach(t *testing.T) {
+func TestReplay_PagesCoverWholeScope(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	w := newFixture(t)
 	for range 60 {
@@ -136,7 +136,7 @@ func TestPagesTogetherAreTheWholeReach(t *testing.T) {
 }
 
 // Who was away for long steps over what they may not see; they do not read it.
-func TestALongHoleCostsNothing(t *testing.T) {
+func TestReplay_LongHoleIsFree(t *testing.T) {
 	w := newFixture(t)
 	entity.StepReads.Set(&w.policy, 40)
 	for range 100 {
@@ -160,7 +160,7 @@ func TestALongHoleCostsNothing(t *testing.T) {
 	}
 }
 
-func TestABugInTheRulesOfALogStaysThere(t *testing.T) {
+func TestReplay_RecoversPanicInKindRules(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), Allow(&Grant{UserId: "panic", Readable: []*Span{{From: 1}}}))
 	page := w.replay(caller("panic"), 0, 9)
@@ -174,7 +174,7 @@ func TestABugInTheRulesOfALogStaysThere(t *testing.T) {
 	}
 }
 
-func TestHistoryStepsOverLongRunsOfChanges(t *testing.T) {
+func TestLog_HistorySkipsRunsOfChanges(t *testing.T) {
 	w := newFixture(t)
 	var messages []uint64
 	for run := range 12 {
@@ -197,7 +197,7 @@ func TestHistoryStepsOverLongRunsOfChanges(t *testing.T) {
 	wantNumbers(t, "within a bound", w.ask(&LookRequest{Before: 10_000, Limit: 99}).Seqs, down...)
 }
 
-func TestRewriteKeepsTheHeaderAndLeavesNoOldBody(t *testing.T) {
+func TestRewrite_KeepsHeaderAndRemovesOldBody(t *testing.T) {
 	w := newFixture(t)
 	w.must(Allow(&Grant{UserId: "ann", Number: 3, Readable: []*Span{{From: 1}}}))
 	w.must(Say("secret"))
@@ -226,7 +226,7 @@ func TestRewriteKeepsTheHeaderAndLeavesNoOldBody(t *testing.T) {
 
 // The stamp of an event that is not durable is the committer's to write: its
 // entity may rewrite the event meanwhile, and reads nothing there.
-func TestAnEventIsRewrittenWhileItIsPending(t *testing.T) {
+func TestRewrite_WorksOnPendingEvent(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("a"))
 	revision := w.event(1).Revision
@@ -251,7 +251,7 @@ func TestAnEventIsRewrittenWhileItIsPending(t *testing.T) {
 	}
 }
 
-func TestAJoinedFieldIsNeverStoredAndShownToWhoMayRead(t *testing.T) {
+func TestLog_JoinedFieldIsResolvedPerViewer(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("the body"))
 	out := w.do(Note(1), Note(7), Note(2))
@@ -287,7 +287,7 @@ func TestAJoinedFieldIsNeverStoredAndShownToWhoMayRead(t *testing.T) {
 	}
 }
 
-func TestAPositionIsTheViewersAndItsEpochIsTheLogsBirth(t *testing.T) {
+func TestPosition_IsPerViewerWithEpochOfLog(t *testing.T) {
 	w := newFixture(t)
 	w.revision = 40
 	w.must(Say("a"))
@@ -327,7 +327,7 @@ func TestAPositionIsTheViewersAndItsEpochIsTheLogsBirth(t *testing.T) {
 
 // Who has left has missed nothing that was said after their time, also when it is
 // gone.
-func TestTheFloorOfWhoHasLeftIsNotBeyondHisTime(t *testing.T) {
+func TestPosition_CapsFloorForFormerMember(t *testing.T) {
 	w := newFixture(t)
 	w.must(Allow(&Grant{UserId: "ann", Readable: []*Span{{From: 1, Through: 2}}}))
 	w.must(Say("1"), Say("2"), Say("3"), Say("4"), Say("5"))
@@ -342,7 +342,7 @@ func TestTheFloorOfWhoHasLeftIsNotBeyondHisTime(t *testing.T) {
 	wantCode(t, w.replay(ann, 1, 9).Err, entity.Expired)
 }
 
-func TestAnEventIsOnTheWireAsItWasSaid(t *testing.T) {
+func TestEvent_WireKeepsContent(t *testing.T) {
 	w := newFixture(t)
 	w.must(Allow(&Grant{UserId: "ann", Number: 3, Readable: []*Span{{From: 1}}}))
 	w.must(Say("hello"))
@@ -352,7 +352,7 @@ func TestAnEventIsOnTheWireAsItWasSaid(t *testing.T) {
 	}
 }
 
-func TestACommandWalksItsLogAsItStands(t *testing.T) {
+func TestLog_CommandSeesPendingEvents(t *testing.T) {
 	var seen []uint64
 	w := newFixture(t, hook(entity.After(func(tx *entity.Tx, _ *Said) error {
 		seen = nil

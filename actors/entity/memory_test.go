@@ -14,7 +14,7 @@ import (
 
 // A map is the model of a table: whatever part of it is stored, pending, cached
 // or written by this very Step, a command reads what the map says.
-func TestACommandReadsThroughEverythingThatIsNotStored(t *testing.T) {
+func TestMemory_ReadsPendingWrites(t *testing.T) {
 	for seed := range uint64(40) {
 		r := rand.New(rand.NewPCG(seed, 3))
 		w := newFixture(t)
@@ -89,7 +89,7 @@ func formatCounts(model map[string]int64, prefix string) string {
 }
 
 // Pages of a table: from a key on, and only as far as somebody looks.
-func TestAScanBeginsAfterAKeyAndEndsWhenNobodyLooks(t *testing.T) {
+func TestTable_ScanAfterKeyStopsEarly(t *testing.T) {
 	table := entity.TableBy[CountKey]()
 	var got []string
 	list := func(v entity.Viewer, from string, limit int) {
@@ -125,7 +125,7 @@ func TestAScanBeginsAfterAKeyAndEndsWhenNobodyLooks(t *testing.T) {
 	}
 }
 
-func TestWhatIsDurableIsNoLongerPending(t *testing.T) {
+func TestMemory_DurableRowsAreNotPending(t *testing.T) {
 	w := newFixture(t)
 	m := w.memory(one)
 	if m.Pending() || !m.Empty() {
@@ -155,7 +155,7 @@ func TestWhatIsDurableIsNoLongerPending(t *testing.T) {
 	check(3, 0, 0, false)
 }
 
-func TestForgetKeepsWhatIsPending(t *testing.T) {
+func TestMemory_DropCacheKeepsPendingRows(t *testing.T) {
 	w := newFixture(t)
 	w.must(Set("old", 1), Say("x"))
 	w.held = true
@@ -169,7 +169,7 @@ func TestForgetKeepsWhatIsPending(t *testing.T) {
 }
 
 // Reading alone fills no memory, not even by asking for what is not there.
-func TestTheMemoryOfRowsIsBounded(t *testing.T) {
+func TestMemory_CacheIsBounded(t *testing.T) {
 	w := newFixture(t)
 	w.must(Set("a", 1), Say("x"))
 	limit := 0
@@ -195,7 +195,7 @@ func TestTheMemoryOfRowsIsBounded(t *testing.T) {
 	}
 }
 
-func TestADerivedValueIsMadeAnewWhenItsTableChanges(t *testing.T) {
+func TestDerived_RecomputedWhenTableChanges(t *testing.T) {
 	made := 0
 	counts := entity.TableBy[CountKey]()
 	size := entity.NewDerived(counts, func(v entity.Viewer) int {
@@ -241,7 +241,7 @@ func TestADerivedValueIsMadeAnewWhenItsTableChanges(t *testing.T) {
 }
 
 // However often a Step asks for it, it costs what it took to make it, and that once.
-func TestADerivedValueIsChargedOnceInAStep(t *testing.T) {
+func TestDerived_ChargedOncePerStep(t *testing.T) {
 	w := newFixture(t)
 	for i := range 50 {
 		w.must(Allow(&Grant{UserId: fmt.Sprint("user", i), Readable: []*Span{{From: 1}}}))
@@ -265,7 +265,7 @@ func TestADerivedValueIsChargedOnceInAStep(t *testing.T) {
 	}
 }
 
-func TestARowThatIsStoredEmptyIsThere(t *testing.T) {
+func TestTable_EmptyRowExists(t *testing.T) {
 	w := newFixture(t)
 	w.must(Set("zero", 0), Say("x"))
 	for range 2 {
@@ -276,7 +276,7 @@ func TestARowThatIsStoredEmptyIsThere(t *testing.T) {
 	}
 }
 
-func TestAViewIsOpenedOnlyByAStepThatNeedsOne(t *testing.T) {
+func TestMemory_OpensViewLazily(t *testing.T) {
 	w := newFixture(t)
 	w.must(Set("a", 1), Say("x"))
 	opened := 0
@@ -294,7 +294,7 @@ func TestAViewIsOpenedOnlyByAStepThatNeedsOne(t *testing.T) {
 }
 
 // Rows written by a Store of strings and one that a Step never wrote.
-func TestBothDirectionsOfAnOverlayAgree(t *testing.T) {
+func TestMemory_OverlayScansAgreeInBothDirections(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 5))
 	for range 200 {
 		w := newFixture(t)

@@ -18,7 +18,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestACallIsAddressedByItsRequest(t *testing.T) {
+func TestNewCall_AddressesEntityFromRequest(t *testing.T) {
 	reg, err := Registry()
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestACallIsAddressedByItsRequest(t *testing.T) {
 	}
 }
 
-func TestWhatNamesNoEntityIsRefused(t *testing.T) {
+func TestNewCall_RejectsMissingTarget(t *testing.T) {
 	reg, err := Registry()
 	if err != nil {
 		t.Fatal(err)
@@ -83,7 +83,7 @@ func TestWhatNamesNoEntityIsRefused(t *testing.T) {
 	}
 }
 
-func TestARegistryKnowsItsMethods(t *testing.T) {
+func TestRegistry_ListsMethods(t *testing.T) {
 	reg, err := Registry()
 	if err != nil {
 		t.Fatal(err)
@@ -113,14 +113,14 @@ func TestARegistryKnowsItsMethods(t *testing.T) {
 }
 
 // The methods of tests are none of the server's.
-func TestTheServerHasNoTestMethods(t *testing.T) {
+func TestRegistry_ServerHasNoTestMethods(t *testing.T) {
 	_, err := entity.New(Feature())
 	if err == nil || !strings.Contains(err.Error(), "counters: no rpc takes DoRequest") {
 		t.Errorf("err = %v", err)
 	}
 }
 
-func TestEveryDisagreementWithTheProtoIsReported(t *testing.T) {
+func TestRegistry_ReportsProtoMismatches(t *testing.T) {
 	do := func(*entity.Tx, *DoRequest) (*DoResponse, error) { return nil, nil }
 	feature := Feature()
 	var parts []entity.Part // Without Do and the logs of users.
@@ -152,7 +152,7 @@ func TestEveryDisagreementWithTheProtoIsReported(t *testing.T) {
 	}
 }
 
-func TestAnRPCWithAMistakeIsReported(t *testing.T) {
+func TestRegistry_ReportsInvalidRPC(t *testing.T) {
 	_, err := entity.NewIn(Faulty, entity.Feature{Name: "faulty", Parts: []entity.Part{
 		entity.Command(func(*entity.Tx, *HomelessRequest) (*FaultyResponse, error) { return nil, nil }),
 		entity.Command(func(*entity.Tx, *LostRequest) (*FaultyResponse, error) { return nil, nil }),
@@ -226,7 +226,7 @@ func checkedIn(t *testing.T, pkg string, declare func(*descriptorpb.FileDescript
 	return say(tableErr), say(eventErr)
 }
 
-func TestATableOrAnEventThatIsNotWholeStartsNoServer(t *testing.T) {
+func TestSchema_RejectsIncompleteTableOrEvent(t *testing.T) {
 	whole := func(number uint32) *pb.Table {
 		return &pb.Table{Number: number, Since: 1, Purpose: "to test", Life: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP}
 	}
@@ -276,7 +276,7 @@ func TestATableOrAnEventThatIsNotWholeStartsNoServer(t *testing.T) {
 }
 
 // Kith never takes a number that a feature of somebody else may have, nor they one of Kith's.
-func TestFeaturesOfOthersHaveNumbersOfTheirOwn(t *testing.T) {
+func TestSchema_CustomFeaturesUseOwnNumberRange(t *testing.T) {
 	for _, c := range []struct {
 		pkg    string
 		number uint32
@@ -303,7 +303,7 @@ func TestFeaturesOfOthersHaveNumbersOfTheirOwn(t *testing.T) {
 }
 
 // The bytes of a map differ from one time to the next.
-func TestATableOrAnEventWithAMapStartsNoServer(t *testing.T) {
+func TestSchema_RejectsMapFields(t *testing.T) {
 	text := descriptorpb.FieldDescriptorProto_TYPE_STRING.Enum()
 	optional := descriptorpb.FieldDescriptorProto_LABEL_OPTIONAL.Enum()
 	entry := &descriptorpb.DescriptorProto{
@@ -335,7 +335,7 @@ func TestATableOrAnEventWithAMapStartsNoServer(t *testing.T) {
 	}
 }
 
-func TestAFieldIsJoinedByASeq(t *testing.T) {
+func TestSchema_JoinedFieldNeedsSeq(t *testing.T) {
 	number := &descriptorpb.FieldDescriptorProto{
 		Name: proto.String("seq"), Number: proto.Int32(1),
 		Type: descriptorpb.FieldDescriptorProto_TYPE_UINT64.Enum(), Label: descriptorpb.FieldDescriptorProto_LABEL_OPTIONAL.Enum(),
@@ -357,7 +357,7 @@ func TestAFieldIsJoinedByASeq(t *testing.T) {
 	}
 }
 
-func TestATypeWithoutATableOptionIsNoTable(t *testing.T) {
+func TestSchema_TableNeedsOption(t *testing.T) {
 	defer func() {
 		if recover() == nil {
 			t.Error("it is")
@@ -367,7 +367,7 @@ func TestATypeWithoutATableOptionIsNoTable(t *testing.T) {
 }
 
 // Numbers are taken in blocks; the sentence about a clash says which are free.
-func TestAClashSaysWhatIsFree(t *testing.T) {
+func TestSchema_NumberClashSuggestsFreeRange(t *testing.T) {
 	_, got := checked(t, func(f *descriptorpb.FileDescriptorProto) {
 		for name, number := range map[string]uint32{"Old": 0x30, "New": 0x30, "Beside": 0x31, "Above": 0x4F} {
 			declare(f, name, pb.E_Event, &pb.EventType{Number: number, Class: pb.Class_CHANGE, Since: 1})
@@ -380,7 +380,7 @@ func TestAClashSaysWhatIsFree(t *testing.T) {
 }
 
 // The name of a channel says whose log it is, so no two kinds have the same beginning.
-func TestKindsHaveChannelsOfTheirOwn(t *testing.T) {
+func TestRegistry_KindsHaveDistinctChannels(t *testing.T) {
 	for _, c := range []struct{ first, second, want string }{
 		{"a:", "b:", ""}, {"a:", "a:", "be no other kind's (7)"}, {"a:", "b", `begin with "b"`}, {"a:", "b:c:", `begin with "b:c:"`}, {"", "", ""},
 	} {

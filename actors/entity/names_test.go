@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestUserIDsArePrintableAndShort(t *testing.T) {
+func TestValidUserID_PrintableAndShort(t *testing.T) {
 	for _, id := range []string{"a", "ann", "ann@example.org", "42", "Ann-Marie_7", "安娜", "👩", "a/b", strings.Repeat("u", 64)} {
 		if !ValidUserID(id) {
 			t.Errorf("%q is refused", id)
@@ -21,7 +21,7 @@ func TestUserIDsArePrintableAndShort(t *testing.T) {
 	}
 }
 
-func TestDevicesMayHaveAColon(t *testing.T) {
+func TestValidDevice_AllowsColon(t *testing.T) {
 	for id, want := range map[string]bool{
 		"phone": true, "3c:22:fb": true, strings.Repeat("d", 64): true,
 		"": false, "my phone": false, "phone\x00": false, "\xff": false, strings.Repeat("d", 65): false,
@@ -32,7 +32,7 @@ func TestDevicesMayHaveAColon(t *testing.T) {
 	}
 }
 
-func TestRequestIDsMayBeEmptyAndHaveNoZeroByte(t *testing.T) {
+func TestValidRequestID_AllowsEmptyButNoZeroByte(t *testing.T) {
 	for id, want := range map[string]bool{
 		"": true, "1": true, "a b": true, "line\nline": true, strings.Repeat("r", 64): true,
 		"\x00": false, "a\x00b": false, "\xff": false, strings.Repeat("r", 65): false,

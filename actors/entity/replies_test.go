@@ -12,7 +12,7 @@ import (
 )
 
 // A message costs one row, however many there are, and a 64th of another one.
-func TestAnswersInTheLogTakeNoRows(t *testing.T) {
+func TestInlineReply_NeedsNoRow(t *testing.T) {
 	w := newSigned(t)
 	const messages = 5000 // More than are kept apart in memory.
 	for i := range messages {
@@ -52,7 +52,7 @@ func (w *fixture) answer(seq uint64) entity.RowReply {
 }
 
 // The hash of a text is no longer there than the text.
-func TestARequestOutlivesItsEvent(t *testing.T) {
+func TestInlineReply_OutlivesItsEvent(t *testing.T) {
 	for name, end := range map[string]*Act{"rewritten": Revise(1, "y"), "deleted": DropEvents(1, 1)} {
 		for _, reload := range []bool{false, true} {
 			w := newSigned(t)
@@ -89,7 +89,7 @@ func TestARequestOutlivesItsEvent(t *testing.T) {
 
 // What a Step does follows from rows, whatever its entity remembers, and whatever the
 // clock does.
-func TestRequestsAreTheSameWithAColdMemory(t *testing.T) {
+func TestInlineReply_FoundWithColdCache(t *testing.T) {
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		w := newSigned(t)
@@ -133,7 +133,7 @@ func TestRequestsAreTheSameWithAColdMemory(t *testing.T) {
 }
 
 // Where there are too many for a moderate memory, requests get rows again.
-func TestAVeryBusyLogIsBounded(t *testing.T) {
+func TestInlineReply_BoundedInBusyLog(t *testing.T) {
 	w := newSigned(t)
 	n := entity.SegmentEvents * (entity.MaxLists + 10)
 	for i := range n {
@@ -158,7 +158,7 @@ func TestAVeryBusyLogIsBounded(t *testing.T) {
 }
 
 // Half a word is looked for, and no hash keeps one person's requests from another's.
-func TestAnAnswerIsItsAuthorsAlone(t *testing.T) {
+func TestInlineReply_VisibleOnlyToAuthor(t *testing.T) {
 	w := newSigned(t)
 	wantNew(t, "ann's", w.request(ann, "r", Say("x")))
 	w.must(Say("y"))
@@ -172,7 +172,7 @@ func TestAnAnswerIsItsAuthorsAlone(t *testing.T) {
 	wantNew(t, "what bob has signed", w.request(ann, "r", Say("x")))
 }
 
-func TestAnswersOfAClockThatIsSetBack(t *testing.T) {
+func TestInlineReply_SurvivesClockSetBack(t *testing.T) {
 	w := newSigned(t)
 	start := w.env.Now
 	wantNew(t, "the first", w.request(ann, "r", Say("x")))
@@ -193,7 +193,7 @@ func TestAnswersOfAClockThatIsSetBack(t *testing.T) {
 	}
 }
 
-func TestVerifyMissesARequestThatIsInNoList(t *testing.T) {
+func TestInlineReply_VerifyReportsUnlistedRequest(t *testing.T) {
 	w := newSigned(t)
 	for i := range entity.SegmentEvents {
 		wantNew(t, "a message", w.request(ann, fmt.Sprint(i), Say("x")))

@@ -53,7 +53,7 @@ func wantNew(t *testing.T, what string, out entity.Outcome) {
 	}
 }
 
-func TestARetriedRequestGetsItsFirstResult(t *testing.T) {
+func TestDedup_RetryGetsFirstResult(t *testing.T) {
 	bothWays(t, func(t *testing.T, start func() *fixture) {
 		for name, between := range map[string]func(*fixture){
 			"at once":             func(*fixture) {},
@@ -79,7 +79,7 @@ func TestARetriedRequestGetsItsFirstResult(t *testing.T) {
 	})
 }
 
-func TestARequestIDIsTheUsersAndHisDevices(t *testing.T) {
+func TestDedup_IDIsScopedToUserAndDevice(t *testing.T) {
 	bothWays(t, func(t *testing.T, start func() *fixture) {
 		w := start()
 		laptop := ann
@@ -101,7 +101,7 @@ func TestARequestIDIsTheUsersAndHisDevices(t *testing.T) {
 	})
 }
 
-func TestARepeatIsKnownWhileTheFirstIsPending(t *testing.T) {
+func TestDedup_DetectsRetryWhilePending(t *testing.T) {
 	bothWays(t, func(t *testing.T, start func() *fixture) {
 		w := start()
 		w.held = true
@@ -125,7 +125,7 @@ func TestARepeatIsKnownWhileTheFirstIsPending(t *testing.T) {
 }
 
 // What was pending when the memory was read anew is known once it is durable.
-func TestARepeatIsKnownAlthoughTheMemoryWasReadWhileItWasPending(t *testing.T) {
+func TestDedup_DetectsRetryAfterLoadWhilePending(t *testing.T) {
 	bothWays(t, func(t *testing.T, start func() *fixture) {
 		w := start()
 		wantNew(t, "before", w.request(ann, "before", Say("x")))
@@ -141,14 +141,14 @@ func TestARepeatIsKnownAlthoughTheMemoryWasReadWhileItWasPending(t *testing.T) {
 
 // An entity may answer requests without having a log: a list of devices has
 // no events.
-func TestARequestIsRememberedWithoutALog(t *testing.T) {
+func TestDedup_WorksWithoutLog(t *testing.T) {
 	w := newFixture(t)
 	wantNew(t, "first", w.request(ann, "r", Add("a")))
 	w.restart()
 	wantRepeat(t, "second", w.request(ann, "r", Add("a")), 1)
 }
 
-func TestARequestIsForgottenAfterTheWindow(t *testing.T) {
+func TestDedup_ExpiresAfterWindow(t *testing.T) {
 	for _, reload := range []bool{false, true} {
 		w := newFixture(t)
 		start := w.env.Now
@@ -173,7 +173,7 @@ func TestARequestIsForgottenAfterTheWindow(t *testing.T) {
 }
 
 // Rule 9: old ids go in ranges, and the store stops growing.
-func TestTheStoreStopsGrowing(t *testing.T) {
+func TestDedup_StoreStopsGrowing(t *testing.T) {
 	w := newFixture(t)
 	start, limit, ranges := w.env.Now, 0, 0
 	for hour := range 24 * 7 * 3 {
@@ -208,7 +208,7 @@ func TestTheStoreStopsGrowing(t *testing.T) {
 	}
 }
 
-func TestAnEntityThatNobodyRepeatsWritesNoRange(t *testing.T) {
+func TestDedup_WritesNoNeedlessRangeDelete(t *testing.T) {
 	w := newFixture(t)
 	for name, between := range map[string]func(){"new": func() {}, "live": func() {}, "reloaded": w.restart} {
 		between()
@@ -223,7 +223,7 @@ func TestAnEntityThatNobodyRepeatsWritesNoRange(t *testing.T) {
 // A clock that was ahead makes nothing run twice once it is set right. What it has named
 // is known until its own time has passed: that costs a hash, and forgetting it too soon
 // a second message.
-func TestRequestsOfAClockThatWasAhead(t *testing.T) {
+func TestDedup_HandlesClockThatWasAhead(t *testing.T) {
 	for _, reload := range []bool{true, false} {
 		w := newFixture(t)
 		right := w.env.Now
@@ -247,7 +247,7 @@ func TestRequestsOfAClockThatWasAhead(t *testing.T) {
 	}
 }
 
-func TestAPendingRequestIsForgottenAfterTheWindowToo(t *testing.T) {
+func TestDedup_PendingRequestExpires(t *testing.T) {
 	bothWays(t, func(t *testing.T, start func() *fixture) {
 		w := start()
 		w.held = true
@@ -262,7 +262,7 @@ func TestAPendingRequestIsForgottenAfterTheWindowToo(t *testing.T) {
 
 // Who sends very much in a window is looked up instead of loaded: memory and
 // the first Step after a reload stay bounded.
-func TestWhoSendsVeryMuchIsStillKnown(t *testing.T) {
+func TestDedup_HandlesHeavySender(t *testing.T) {
 	w := newFixture(t)
 	n := entity.MaxLoaded + 500
 	for i := range n {
@@ -290,7 +290,7 @@ func TestWhoSendsVeryMuchIsStillKnown(t *testing.T) {
 	}
 }
 
-func TestTheMemoryOfRequestsIsBounded(t *testing.T) {
+func TestDedup_CacheIsBounded(t *testing.T) {
 	w := newFixture(t)
 	wantNew(t, "first", w.request(ann, "first", Add("a")))
 	limit, m := 0, w.memory(one)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestSearchFindsWhatABinarySearchFinds(t *testing.T) {
+func TestInterpolationSearch_MatchesBinarySearch(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for _, words := range []uint32{1, 5, 1 << 10, 1<<32 - 1} { // Few words: many are equal, and all are at the beginning.
 		for n := range 200 {

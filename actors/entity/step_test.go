@@ -51,7 +51,7 @@ func anything(r *rand.Rand, head uint64) *Act {
 
 // Rule 1: the same rows and the same call give the same outcome, whatever the
 // memory of the entity holds and whatever is pending.
-func TestTheSameRowsAndCallGiveTheSameOutcome(t *testing.T) {
+func TestStep_IsDeterministic(t *testing.T) {
 	for seed := range uint64(30) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		warm, cold := newFixture(t), newFixture(t)
@@ -98,7 +98,7 @@ func rowsOf(w *fixture) string {
 	return strings.Join(kept, "")
 }
 
-func TestARefusedStepLeavesNoTrace(t *testing.T) {
+func TestStep_RefusalChangesNothing(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("first"), Set("a", 1), Set("b", 2))
 	all := []*Act{Set("a", 9), Drop("b"), Add("c"), Say("no"), Note(1), Revise(1, "no"), Signal("no"), To(2, Add("x"))}
@@ -122,7 +122,7 @@ func TestARefusedStepLeavesNoTrace(t *testing.T) {
 	wantNumbers(t, "a, b, c, sum, seq", w.must(look...), 1, 2, 0, 3, 2)
 }
 
-func TestARefusedRequestIsNotRemembered(t *testing.T) {
+func TestStep_RefusalIsNotStored(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("first"))
 	out := w.step(w.call(ann, &DoRequest{CounterId: 1, RequestId: "r", Acts: []*Act{Refuse(uint32(entity.Exhausted))}}))
@@ -136,7 +136,7 @@ func TestARefusedRequestIsNotRemembered(t *testing.T) {
 // hook is a feature of one part.
 func hook(p entity.Part) entity.Feature { return entity.Feature{Name: "hook", Parts: []entity.Part{p}} }
 
-func TestBeforeHooksRunInOrderAndMayRefuse(t *testing.T) {
+func TestHooks_BeforeRunInOrderAndMayRefuse(t *testing.T) {
 	var order []string
 	before := func(name string) entity.Feature {
 		return hook(entity.Before(func(tx *entity.Tx, r *DoRequest) error {
@@ -160,7 +160,7 @@ func TestBeforeHooksRunInOrderAndMayRefuse(t *testing.T) {
 	}
 }
 
-func TestAnAfterHookRunsInTheTransactionAndRefusesTheWholeOfIt(t *testing.T) {
+func TestHooks_AfterMayRefuseWholeTransaction(t *testing.T) {
 	var seen []uint64
 	count := hook(entity.After(func(tx *entity.Tx, e *Said) error {
 		seen = append(seen, tx.Head().Seq)
@@ -189,7 +189,7 @@ func TestAnAfterHookRunsInTheTransactionAndRefusesTheWholeOfIt(t *testing.T) {
 }
 
 // A function that returns *Error makes an error that is not nil of its nil.
-func TestANilErrorOfOurTypeIsNoRefusal(t *testing.T) {
+func TestStep_TypedNilErrorIsSuccess(t *testing.T) {
 	var none *entity.Error
 	w := newFixture(t,
 		hook(entity.Before(func(*entity.Tx, *DoRequest) error { return none })),
@@ -197,7 +197,7 @@ func TestANilErrorOfOurTypeIsNoRefusal(t *testing.T) {
 	wantNumbers(t, "seq", w.must(Say("x")), 1)
 }
 
-func TestSeqsAreDenseFromOneAndGoOnAfterAReload(t *testing.T) {
+func TestEmit_SeqsAreDenseAcrossReload(t *testing.T) {
 	w := newFixture(t)
 	wantNumbers(t, "seqs", w.must(Say("a"), Note(1), Say("b")), 1, 2, 3)
 	w.do(Say("lost"), Refuse(uint32(entity.Denied)))
@@ -215,7 +215,7 @@ func TestSeqsAreDenseFromOneAndGoOnAfterAReload(t *testing.T) {
 	}
 }
 
-func TestOrdinalsCountMessagesAndPrevFindsTheLastOne(t *testing.T) {
+func TestEmit_TracksOrdinalAndPreviousMessage(t *testing.T) {
 	w := newFixture(t)
 	w.must(Note(0), Say("a"), Note(2))
 	w.restart()
@@ -229,7 +229,7 @@ func TestOrdinalsCountMessagesAndPrevFindsTheLastOne(t *testing.T) {
 	}
 }
 
-func TestASignalIsNeverStored(t *testing.T) {
+func TestSignal_IsNotStored(t *testing.T) {
 	w := newFixture(t)
 	w.must(Allow(&Grant{UserId: "bob", Number: 2}))
 	before := w.dump()
@@ -241,7 +241,7 @@ func TestASignalIsNeverStored(t *testing.T) {
 }
 
 // Time is what the node says, whatever a clock that was ahead has stamped before.
-func TestALogDoesNotBindTheTime(t *testing.T) {
+func TestStep_LogDoesNotConstrainTime(t *testing.T) {
 	w := newFixture(t)
 	right := w.env.Now
 	w.env.Now = right.AddDate(5, 0, 0)
@@ -258,7 +258,7 @@ func TestALogDoesNotBindTheTime(t *testing.T) {
 }
 
 // Rule 12: one entity's bug stays there, and drops what its memory had decoded.
-func TestAPanicRefusesTheCallAndDropsTheCache(t *testing.T) {
+func TestStep_PanicRefusesCallAndDropsCache(t *testing.T) {
 	w := newFixture(t)
 	w.must(Set("a", 5), Say("x"))
 	w.held = true
@@ -271,7 +271,7 @@ func TestAPanicRefusesTheCallAndDropsTheCache(t *testing.T) {
 	wantNumbers(t, "a, b, seq", w.must(Get("a"), Get("b"), Say("z")), 5, 6, 3)
 }
 
-func TestAStepIsBounded(t *testing.T) {
+func TestStep_EnforcesLimits(t *testing.T) {
 	w := newFixture(t)
 	entity.StepReads.Set(&w.policy, 50)
 	entity.StepWrites.Set(&w.policy, 40)
@@ -312,7 +312,7 @@ func repeat(a *Act, n int) (all []*Act) {
 	return all
 }
 
-func TestEditGivesACopyOfAFrozenRow(t *testing.T) {
+func TestTable_EditReturnsCopy(t *testing.T) {
 	var frozen, edited *Count
 	table := entity.TableBy[CountKey]()
 	peek := hook(entity.Before(func(tx *entity.Tx, _ *DoRequest) error {
@@ -330,7 +330,7 @@ func TestEditGivesACopyOfAFrozenRow(t *testing.T) {
 	}
 }
 
-func TestAQueryRunsOnTheDurableViewAndIsGuarded(t *testing.T) {
+func TestQuery_ReadsDurableViewAndRecoversPanic(t *testing.T) {
 	w := newFixture(t)
 	w.must(Set("a", 1), Say("x"))
 	w.held = true
@@ -350,7 +350,7 @@ func TestAQueryRunsOnTheDurableViewAndIsGuarded(t *testing.T) {
 	wantCode(t, out.Err, entity.Denied)
 }
 
-func TestAKindOfEventIsEmittedOrSignalled(t *testing.T) {
+func TestEmit_EventAndSignalTypesAreDistinct(t *testing.T) {
 	var body entity.Message
 	w := newFixture(t, hook(entity.Before(func(tx *entity.Tx, r *DoRequest) error {
 		if r.RequestId == "emit" {

@@ -14,7 +14,7 @@ import (
 )
 
 // A query sees what is there, wherever what it reads at once begins and ends.
-func TestAQuerySeesEveryRowWhateverItLooksAtFirst(t *testing.T) {
+func TestPrefetch_QuerySeesEveryRow(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 0))
 	tables := []uint32{0x01, 0x0C, 0x10, 0x11, 0x12, 0x40, 0x7F, 0x80, 0x88, 0x7F00}
 	for range 2000 {
@@ -80,7 +80,7 @@ func (d damagedReader) Scan(lower, upper []byte, reverse bool, yield func(key, v
 	return err
 }
 
-func TestADamagedRowIsForWhoLooksForIt(t *testing.T) {
+func TestPrefetch_DamagedRowFailsOnlyItsReader(t *testing.T) {
 	store := &Store{}
 	var keys [][]byte
 	for table := range uint32(5) {
@@ -121,7 +121,7 @@ func (s *seekCounter) Scan(lower, upper []byte, reverse bool, yield func(key, va
 	return s.Reader.Scan(lower, upper, reverse, yield)
 }
 
-func TestASmallEntityIsLoadedInThreeSeeksAndALargeOneIsStillWhole(t *testing.T) {
+func TestPrefetch_LoadsSmallEntityInThreeSeeks(t *testing.T) {
 	for rows, limit := range map[int]int{5: 3, 50: 50} {
 		w := newFixture(t)
 		var gets []*Act

@@ -51,7 +51,7 @@ func (w *fixture) count(ref entity.Ref, key string) uint64 {
 	return out.Reply.(*DoResponse).Numbers[0]
 }
 
-func TestTellsAreNumberedInOrderAcrossReceiversAndReloads(t *testing.T) {
+func TestTell_NumberedAcrossReceiversAndReloads(t *testing.T) {
 	w := newFixture(t)
 	w.must(To(2, Add("a")), To(3, Add("a")), To(2, Add("b")))
 	w.restart()
@@ -77,7 +77,7 @@ func TestTellsAreNumberedInOrderAcrossReceiversAndReloads(t *testing.T) {
 	wantNumbers(t, "numbers for 2", numbers, 1, 3, 4)
 }
 
-func TestATellIsHeardOnceHoweverOftenItArrives(t *testing.T) {
+func TestTell_TakesEffectOnce(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a"), Say("heard")), To(2, Add("b")))
 	first, second := w.pending[0], w.pending[1]
@@ -107,7 +107,7 @@ func TestATellIsHeardOnceHoweverOftenItArrives(t *testing.T) {
 	}
 }
 
-func TestARefusedTellIsHeard(t *testing.T) {
+func TestTell_RefusalCountsAsReceived(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a"), Refuse(uint32(entity.Denied))), To(2, Write(uint32(entity.StepWrites.Of(&w.policy)+1))), To(2, Add("a")))
 	refused, over, fine := w.pending[0], w.pending[1], w.pending[2]
@@ -130,7 +130,7 @@ func TestARefusedTellIsHeard(t *testing.T) {
 	}
 }
 
-func TestAnOverloadedOrPanickingTellIsNotHeard(t *testing.T) {
+func TestTell_OverloadOrPanicIsNotReceived(t *testing.T) {
 	for name, act := range map[string]*Act{"overloaded": Refuse(uint32(entity.Overloaded)), "a panic": Panic("a bug")} {
 		w := newFixture(t)
 		w.must(Say("x"), To(2, Add("a"), act))
@@ -148,7 +148,7 @@ func TestAnOverloadedOrPanickingTellIsNotHeard(t *testing.T) {
 
 // The memory of a tell goes when the sender's row is gone, but not that of a
 // later one, and what is gone before a parked tell goes with it.
-func TestForgettingATellKeepsLaterOnes(t *testing.T) {
+func TestTell_InboxCleanupKeepsLaterTells(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")), To(2, Add("a")), To(2, Panic("a bug")))
 	first, second, parked := w.pending[0], w.pending[1], w.pending[2]
@@ -164,7 +164,7 @@ func TestForgettingATellKeepsLaterOnes(t *testing.T) {
 	}
 }
 
-func TestATellOfAnUnknownMethodIsReadAndCanBeParked(t *testing.T) {
+func TestTell_UnknownMethodCanBeDeadLettered(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")))
 	other, err := entity.NewIn("kith.nothing")
@@ -196,7 +196,7 @@ func TestATellOfAnUnknownMethodIsReadAndCanBeParked(t *testing.T) {
 	}
 }
 
-func TestATellWhoseRequestCannotBeReadIsOfNoMethod(t *testing.T) {
+func TestTell_UndecodableRequestHasNoMethod(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")))
 	lower, upper := entity.System(one.Shard(), outboxTable)
@@ -218,7 +218,7 @@ func TestATellWhoseRequestCannotBeReadIsOfNoMethod(t *testing.T) {
 
 // A dead letter comes back after later tells of its sender, and is still heard,
 // once.
-func TestAReplayedTellIsHeardAfterLaterOnes(t *testing.T) {
+func TestTell_ReplayIsReceivedAfterLaterTells(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")), To(2, Add("b")))
 	parked, later := w.pending[0], w.pending[1]
@@ -256,7 +256,7 @@ func TestAReplayedTellIsHeardAfterLaterOnes(t *testing.T) {
 	}
 }
 
-func TestATellThatNobodyCanRunPanics(t *testing.T) {
+func TestTell_PanicsWithoutHandler(t *testing.T) {
 	for name, tell := range map[string]*Tell{
 		"another tenant": {CounterId: 2, Tenant: 2},
 		"another kind":   {CounterId: 2, ToUser: true},
@@ -279,7 +279,7 @@ func TestATellThatNobodyCanRunPanics(t *testing.T) {
 	}
 }
 
-func TestADamagedOutboxIsSaid(t *testing.T) {
+func TestTell_ReportsDamagedOutbox(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), To(2, Add("a")), To(2, Add("b")))
 	lower, upper := entity.System(one.Shard(), outboxTable)

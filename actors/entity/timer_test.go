@@ -39,7 +39,7 @@ func (w *fixture) fire(d entity.DueTimer) entity.Outcome {
 // in is a time from now, in unix milliseconds.
 func (w *fixture) in(d time.Duration) int64 { return w.env.Now.Add(d).UnixMilli() }
 
-func TestATimerFiresOnceAtItsTime(t *testing.T) {
+func TestTimer_FiresOnce(t *testing.T) {
 	w := newFixture(t)
 	w.must(Later("a", w.in(time.Minute), Add("fired")))
 	if got := w.due(); len(got) != 0 {
@@ -63,7 +63,7 @@ func TestATimerFiresOnceAtItsTime(t *testing.T) {
 	}
 }
 
-func TestATimerOfTheSameKeyIsReplacedAndOneCanBeCancelled(t *testing.T) {
+func TestTimer_ReplacedOrCanceledByKey(t *testing.T) {
 	w := newFixture(t)
 	w.must(Later("a", w.in(time.Minute), Add("first")), Later("b", w.in(time.Minute), Add("cancelled")))
 	w.must(Later("a", w.in(2*time.Minute), Add("second")), Cancel("b"), Cancel("never set"))
@@ -79,7 +79,7 @@ func TestATimerOfTheSameKeyIsReplacedAndOneCanBeCancelled(t *testing.T) {
 	wantNumbers(t, "fired", w.must(Get("first"), Get("second"), Get("cancelled"), Get("third")), 0, 0, 0, 1)
 }
 
-func TestATimerMaySetItselfAgain(t *testing.T) {
+func TestTimer_MayRescheduleItself(t *testing.T) {
 	w := newFixture(t)
 	again := w.in(2 * time.Minute)
 	w.must(Later("a", w.in(time.Minute), Add("fired"), Later("a", again, Add("again"))))
@@ -94,7 +94,7 @@ func TestATimerMaySetItselfAgain(t *testing.T) {
 	wantNumbers(t, "fired", w.must(Get("fired"), Get("again")), 1, 1)
 }
 
-func TestARefusedTimerIsOverAndOneThatPanicsOrIsOverloadedIsNot(t *testing.T) {
+func TestTimer_EndsOnRefusalButNotOnPanicOrOverload(t *testing.T) {
 	w := newFixture(t)
 	w.must(Later("refused", w.in(1), Add("undone"), Refuse(uint32(entity.Denied))),
 		Later("overloaded", w.in(2), Refuse(uint32(entity.Overloaded))), Later("panics", w.in(3), Panic("a bug")))
@@ -120,7 +120,7 @@ func TestARefusedTimerIsOverAndOneThatPanicsOrIsOverloadedIsNot(t *testing.T) {
 	}
 }
 
-func TestWhatIsToldToItselfGoesOnInAnotherStep(t *testing.T) {
+func TestTell_ContinueRunsInNewStep(t *testing.T) {
 	w := newFixture(t)
 	w.must(Add("a"), GoOn(Add("a"), GoOn(Add("a"))))
 	for len(w.pending) > 0 {
@@ -138,7 +138,7 @@ func TestWhatIsToldToItselfGoesOnInAnotherStep(t *testing.T) {
 	}
 }
 
-func TestAStampedRowSaysWhichCommitWroteItToQueriesOnly(t *testing.T) {
+func TestTable_RevisionVisibleOnlyToQueries(t *testing.T) {
 	w := newFixture(t)
 	w.must(MarkRow("a"))
 	first := w.revision
@@ -174,7 +174,7 @@ func (u unreadableEntity) Scan(lower, upper []byte, reverse bool, yield func(key
 	return u.Reader.Scan(lower, upper, reverse, yield)
 }
 
-func TestWhoAsksADamagedEntityHearsAnError(t *testing.T) {
+func TestAsk_DamagedEntityReturnsError(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("here"))
 	other := one
@@ -185,7 +185,7 @@ func TestWhoAsksADamagedEntityHearsAnError(t *testing.T) {
 	}
 }
 
-func TestAQueryAsksOthersForItsViewerWithinTheirBound(t *testing.T) {
+func TestAsk_QueryAsksAsViewerWithinLimit(t *testing.T) {
 	w := newFixture(t)
 	w.step(w.call(ann, &DoRequest{CounterId: 2, Acts: []*Act{Set("a", 4), Set("b", 3)}}))
 	wantNumbers(t, "the other's sum", w.ask(&LookRequest{Acts: []*Act{Ask(2), Ask(1)}}).Numbers, 7, 0)
@@ -200,7 +200,7 @@ func TestAQueryAsksOthersForItsViewerWithinTheirBound(t *testing.T) {
 	}
 }
 
-func TestTheLastEventAndASignalNameWhomTheyAreFor(t *testing.T) {
+func TestEmit_LastEventAndSignalNameRecipients(t *testing.T) {
 	w := newFixture(t)
 	out := w.do(Last("goodbye"), Say("he is gone"), Whisper("psst"))
 	if out.Events[0].LastFor != ann.Number || out.Events[1].LastFor != 0 {
@@ -211,10 +211,10 @@ func TestTheLastEventAndASignalNameWhomTheyAreFor(t *testing.T) {
 	}
 }
 
-// TestRangesAndRowsAgreeWithAMap runs random programs of writes and range
+// TestRangeDelete_MatchesMapModel runs random programs of writes and range
 // deletes, some of them not durable when the next one runs, and compares what
 // they see with a map.
-func TestRangesAndRowsAgreeWithAMap(t *testing.T) {
+func TestRangeDelete_MatchesMapModel(t *testing.T) {
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		w := newFixture(t)
@@ -260,7 +260,7 @@ func TestRangesAndRowsAgreeWithAMap(t *testing.T) {
 	}
 }
 
-func TestDroppedEventsAreGoneAndTheFloorRises(t *testing.T) {
+func TestLog_DropRaisesFloor(t *testing.T) {
 	w := newFixture(t)
 	for range 6 {
 		w.must(Say("x"))
@@ -286,7 +286,7 @@ func TestDroppedEventsAreGoneAndTheFloorRises(t *testing.T) {
 	}
 }
 
-func TestChangesAndRequestIDsGoAfterTheirWindows(t *testing.T) {
+func TestSweep_DeletesExpiredChangesAndRequestIDs(t *testing.T) {
 	w := newFixture(t)
 	asked := w.call(ann, &DoRequest{CounterId: 1, RequestId: "r1", Acts: []*Act{Say("stays")}})
 	w.step(asked)
@@ -311,7 +311,7 @@ func TestChangesAndRequestIDsGoAfterTheirWindows(t *testing.T) {
 }
 
 // A log whose last messages were dropped has nothing to be swept below its head.
-func TestALogWithNothingLeftToSweepIsNotSweptAgain(t *testing.T) {
+func TestSweep_StopsWhenNothingIsLeft(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"))
 	w.must(DropEvents(1, 1), Note(1))
@@ -325,7 +325,7 @@ func TestALogWithNothingLeftToSweepIsNotSweptAgain(t *testing.T) {
 
 // Whose request ids come after a change that will be swept later still has them
 // dropped in time.
-func TestRequestIDsAreDroppedInTimeAlsoAfterAChange(t *testing.T) {
+func TestSweep_DropsRequestIDsOnTimeAfterChange(t *testing.T) {
 	w := newFixture(t)
 	w.must(Note(1), Say("x"))
 	for _, cold := range []bool{false, true} {
@@ -341,7 +341,7 @@ func TestRequestIDsAreDroppedInTimeAlsoAfterAChange(t *testing.T) {
 }
 
 // A sweep that has too much to look at for one Step goes on at once.
-func TestALongLogIsSweptInBoundedStepsWithoutWaiting(t *testing.T) {
+func TestSweep_SplitsLongLogIntoBoundedSteps(t *testing.T) {
 	w := newFixture(t)
 	entity.StepReads.Set(&w.policy, 2000)
 	entity.StepWrites.Set(&w.policy, 1000) // The least that a policy may say.
@@ -361,9 +361,9 @@ func TestALongLogIsSweptInBoundedStepsWithoutWaiting(t *testing.T) {
 	}
 }
 
-// TestNotAllEntitiesSweepAtOnce looks at when a thousand of them do that did the
+// TestSweep_IsSpreadOverTime looks at when a thousand of them do that did the
 // same at the same time.
-func TestNotAllEntitiesSweepAtOnce(t *testing.T) {
+func TestSweep_IsSpreadOverTime(t *testing.T) {
 	w := newFixture(t)
 	for i := range uint64(1000) {
 		w.step(w.call(ann, &DoRequest{CounterId: i + 1, RequestId: "r", Acts: []*Act{Say("x")}}))
@@ -427,7 +427,7 @@ func (w *fixture) dueAgain(fired entity.DueTimer, rest []entity.DueTimer) []enti
 }
 
 // A change that is the last event stays; it goes when others have come after it.
-func TestAChangeThatWasTheLastEventIsSweptOnceItIsNot(t *testing.T) {
+func TestSweep_DeletesChangeOnceItIsNotLast(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), Note(1))
 	w.sweepFor(entity.RecoveryWindow.Of(&w.policy) + 3*time.Hour)
@@ -441,7 +441,7 @@ func TestAChangeThatWasTheLastEventIsSweptOnceItIsNot(t *testing.T) {
 }
 
 // A Step that reads as much as it may does so whatever its memory knows.
-func TestASweepThatIsKnownToBeDueCostsAsMuchAsOneThatIsNot(t *testing.T) {
+func TestSweep_CostIsIndependentOfCache(t *testing.T) {
 	w := newFixture(t)
 	w.must(Say("x"), Note(1))
 	for reads := range 30 {

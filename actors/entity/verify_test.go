@@ -125,7 +125,7 @@ func inShard(row entity.Write, shard uint16) entity.Write {
 	return row
 }
 
-func TestNothingIsWrongWithWhatANodeWrote(t *testing.T) {
+func TestVerify_AcceptsHealthyStore(t *testing.T) {
 	w := inspected(t)
 	found, seen := w.verify()
 	if found != "" {
@@ -137,7 +137,7 @@ func TestNothingIsWrongWithWhatANodeWrote(t *testing.T) {
 	}
 }
 
-func TestWhatWasRewrittenBeforeItWasDurableIsRight(t *testing.T) {
+func TestVerify_AcceptsRewriteOfPendingEvent(t *testing.T) {
 	w := inspected(t)
 	w.held = true
 	w.must(Say("one"))
@@ -150,7 +150,7 @@ func TestWhatWasRewrittenBeforeItWasDurableIsRight(t *testing.T) {
 	}
 }
 
-func TestEveryKindOfDamageIsReported(t *testing.T) {
+func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 	gone := func(key []byte) []entity.Write { return []entity.Write{{Key: key}} }
 	key := func(table uint32, k entity.Key) []byte { return entity.RowKey(one, table, k) }
 	str := func(s string) entity.Key { return entity.Key(nil).Str(s) }
@@ -267,7 +267,7 @@ func TestEveryKindOfDamageIsReported(t *testing.T) {
 }
 
 // Of what lies below the floor of a log nothing has to be there; above it all has.
-func TestWhatIsBelowTheFloorMayBeGone(t *testing.T) {
+func TestVerify_AllowsGapsBelowFloor(t *testing.T) {
 	w := inspected(t)
 	floor := func(seq uint64) {
 		w.commit(entity.Write{Key: entity.RowKey(one, floorTable, nil), Val: encode(&pb.Floor{Seq: seq})})
@@ -283,7 +283,7 @@ func TestWhatIsBelowTheFloorMayBeGone(t *testing.T) {
 	}
 }
 
-func TestProgressIsTold(t *testing.T) {
+func TestVerify_ReportsProgress(t *testing.T) {
 	w := inspected(t)
 	var rows []entity.Write
 	for n := range entity.ProgressRows {
@@ -297,7 +297,7 @@ func TestProgressIsTold(t *testing.T) {
 }
 
 // A store that cannot be read to its end is not a good one.
-func TestAVerificationThatCannotReadFails(t *testing.T) {
+func TestVerify_FailsOnReadError(t *testing.T) {
 	w := inspected(t)
 	broken := errors.New("the disk is broken")
 	for _, after := range []int{0, 1, 2, 4, 6, 8} {
@@ -329,7 +329,7 @@ func (f *failingReader) Scan(lower, upper []byte, reverse bool, yield func(key, 
 	return f.Rows.Scan(lower, upper, reverse, yield)
 }
 
-func TestDeadLettersAreListedWithoutWhatTheySay(t *testing.T) {
+func TestDeadLetters_ListedWithoutContent(t *testing.T) {
 	w := inspected(t)
 	tell := w.pending[len(w.pending)-1]
 	w.commit(tell.DeadLetter("it panics", w.env.Now.Add(time.Minute))...)

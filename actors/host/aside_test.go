@@ -28,7 +28,7 @@ func (n *node) doOn(device string, counter uint64, acts ...*Act) {
 	})
 }
 
-func TestAStepThatAsksRunsAgainWithTheAnswers(t *testing.T) {
+func TestAsk_RerunsStepWithAnswers(t *testing.T) {
 	n := newNode(t)
 	n.numbers(2, Set("a", 3))
 	n.numbers(3, Set("a", 4))
@@ -48,7 +48,7 @@ func TestAStepThatAsksRunsAgainWithTheAnswers(t *testing.T) {
 }
 
 // Whoever asks is waited for by their own device alone.
-func TestLaterCallsOfADeviceStayBehindOneThatAsks(t *testing.T) {
+func TestAsk_KeepsOrderOfDeviceCalls(t *testing.T) {
 	n := newNode(t)
 	n.doOn("phone", 1, Ask(2), Add("x"))
 	n.doOn("phone", 1, Add("x"))
@@ -66,7 +66,7 @@ func TestLaterCallsOfADeviceStayBehindOneThatAsks(t *testing.T) {
 	n.want("in the end", "phone [0 2] []", "phone [0 4] []", "phone [3] []", "phone [5] []")
 }
 
-func TestTellsAndTimersAsk(t *testing.T) {
+func TestAsk_WorksInTellsAndTimers(t *testing.T) {
 	n := newNode(t)
 	n.numbers(2, Set("a", 3))
 	n.submit("teller", 5, Say("x"), To(1, Add("told"), Ask(2), Add("told")), To(1, Add("told"), Add("last")))
@@ -81,7 +81,7 @@ func TestTellsAndTimersAsk(t *testing.T) {
 }
 
 // A copy of a tell must not run when the first one has been heard and forgotten.
-func TestACopyOfATellStaysBehindTheFirst(t *testing.T) {
+func TestAsk_DuplicateTellWaitsForFirst(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 5, Say("x"), To(1, Ask(2), Add("told")))
 	n.run()
@@ -91,7 +91,7 @@ func TestACopyOfATellStaysBehindTheFirst(t *testing.T) {
 	n.wantNumbers("told", n.numbers(1, Get("told")), 1)
 }
 
-func TestAnswersThatComeTooLateRefuseAndDoNothing(t *testing.T) {
+func TestAsk_TimeoutRefusesWithoutEffect(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.doOn("phone", 1, Add("x"), Judge("word"), Add("x"))
 	n.doOn("phone", 1, Add("x"))
@@ -119,7 +119,7 @@ func TestAnswersThatComeTooLateRefuseAndDoNothing(t *testing.T) {
 }
 
 // The pool may have too much to do to answer in time, or may take nothing more.
-func TestAPoolThatDoesNotAnswerRefuses(t *testing.T) {
+func TestAsk_UnresponsivePoolRefuses(t *testing.T) {
 	n := newNode(t)
 	n.doOn("phone", 1, Ask(2), Add("x"))
 	n.run()
@@ -140,7 +140,7 @@ func TestAPoolThatDoesNotAnswerRefuses(t *testing.T) {
 	n.wantNumbers("x: a tell is tried again", n.numbers(1, Get("x")), 1)
 }
 
-func TestWhoAsksTooMuchIsRefused(t *testing.T) {
+func TestAsk_EnforcesLimits(t *testing.T) {
 	n := newNode(t)
 	many := make([]uint64, 100_000)
 	for i := range many {
@@ -162,7 +162,7 @@ func TestWhoAsksTooMuchIsRefused(t *testing.T) {
 	n.wantNumbers("x", n.numbers(1, Get("x")), 1)
 }
 
-func TestEntitiesThatAskEachOtherDoNotWaitForEachOther(t *testing.T) {
+func TestAsk_MutualAsksDoNotDeadlock(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Set("x", 5))
 	n.numbers(2, Set("x", 7))
@@ -173,7 +173,7 @@ func TestEntitiesThatAskEachOtherDoNotWaitForEachOther(t *testing.T) {
 	n.want("both", "phone [7 6] []", "laptop [5 8] []", "flush")
 }
 
-func TestAnEntityMustNotAskItself(t *testing.T) {
+func TestAsk_RejectsSelf(t *testing.T) {
 	n := newNode(t)
 	n.doOn("phone", 1, Add("x"), Ask(1))
 	n.settle()
@@ -182,7 +182,7 @@ func TestAnEntityMustNotAskItself(t *testing.T) {
 }
 
 // What an entity refuses to the caller it refuses to who asks for them.
-func TestWhatAnEntityRefusesIsAnAnswer(t *testing.T) {
+func TestAsk_RefusalIsAnAnswer(t *testing.T) {
 	n := newNode(t)
 	n.numbers(2, Set("a", 3))
 	ask := func(acts ...*Act) (got entity.Result) {
@@ -199,7 +199,7 @@ func TestWhatAnEntityRefusesIsAnAnswer(t *testing.T) {
 }
 
 // Whoever asks pays for what is read for the answers.
-func TestTheCallerPaysForAnswers(t *testing.T) {
+func TestAsk_ChargesCaller(t *testing.T) {
 	n := newNode(t)
 	n.numbers(2, Write(100))
 	var got entity.Result
@@ -211,7 +211,7 @@ func TestTheCallerPaysForAnswers(t *testing.T) {
 }
 
 // A crash loses a call that waits for answers, and nothing else.
-func TestACrashForgetsWhoWaitsForAnswers(t *testing.T) {
+func TestAsk_CrashDropsSuspendedJobs(t *testing.T) {
 	n := newNode(t)
 	n.submitAs("lost", "r1", 1, Add("x"), Ask(2))
 	n.run()
@@ -227,7 +227,7 @@ func TestACrashForgetsWhoWaitsForAnswers(t *testing.T) {
 }
 
 // On real goroutines, with answers that are late now and then.
-func TestManyAskAtOnce(t *testing.T) {
+func TestAsk_Concurrent(t *testing.T) {
 	reg, err := Registry()
 	if err != nil {
 		t.Fatal(err)
@@ -275,7 +275,7 @@ func TestManyAskAtOnce(t *testing.T) {
 }
 
 // Each of these calls waits for the one before it, so they come faster than they go.
-func TestCallsThatWaitForEachOtherLeaveRoomForOthersAndEnd(t *testing.T) {
+func TestAsk_HeldCallsAreBoundedAndTimeOut(t *testing.T) {
 	n, _ := newFakeConsumer(t)
 	for range n.MaxMailbox {
 		n.doOn("phone", 1, Judge("word"))
@@ -296,7 +296,7 @@ func TestCallsThatWaitForEachOtherLeaveRoomForOthersAndEnd(t *testing.T) {
 }
 
 // A tell asks in the name of its caller, and the tells of others wait behind it.
-func TestAStepDoesNotWaitBehindTheQueriesOfItsCaller(t *testing.T) {
+func TestAsk_DoesNotQueueBehindCallersQueries(t *testing.T) {
 	n := newNode(t)
 	for range maxLaneLength {
 		n.Submit(n.call(&LookRequest{CounterId: 2}), func(entity.Result) {})

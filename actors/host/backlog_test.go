@@ -9,7 +9,7 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-func TestThousandsOfTellsAreNotInMemoryAndAllHeardInOrder(t *testing.T) {
+func TestOutbox_LongQueueStaysOnDiskAndInOrder(t *testing.T) {
 	const all, crashAt = 3000, 1000
 	n := newNode(t)
 	var want []string
@@ -48,9 +48,9 @@ func TestThousandsOfTellsAreNotInMemoryAndAllHeardInOrder(t *testing.T) {
 	n.wantRows("in the end", 0, 0, 0)
 }
 
-// TestDeadLettersAmongThousandsOfTellsAreHeardOnce replays some while more tells of
+// TestDeadLetters_ReplayedOnceInLongQueue replays some while more tells of
 // their pair wait than are in memory.
-func TestDeadLettersAmongThousandsOfTellsAreHeardOnce(t *testing.T) {
+func TestDeadLetters_ReplayedOnceInLongQueue(t *testing.T) {
 	n := newNode(t)
 	const dead, all = 5, 300
 	tell := func(from, through int) {
@@ -96,7 +96,7 @@ func TestDeadLettersAmongThousandsOfTellsAreHeardOnce(t *testing.T) {
 
 // A parked timer becomes a tell of the entity to itself, with a later number than
 // tells that still wait.
-func TestAReplayedTimerSkipsNoTellThatWaits(t *testing.T) {
+func TestDeadLetters_ReplayedTimerSkipsNoTell(t *testing.T) {
 	n := newNode(t)
 	const all = 3 * maxQueued
 	acts := []*Act{Say("x"), Later("a", n.in(time.Second), Write(1<<20))}

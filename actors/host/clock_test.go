@@ -27,7 +27,7 @@ func (n *node) wantOff(what string, want time.Duration) {
 	}
 }
 
-func TestTimeIsCountedOnWhateverTheMachineSays(t *testing.T) {
+func TestClock_IgnoresSystemClockJump(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	for name, jump := range map[string]time.Duration{"hours": 2 * time.Hour, "back": -2 * time.Hour, "years": 5 * year, "an age": -100 * year} {
 		n := newNode(t)
@@ -50,7 +50,7 @@ func TestTimeIsCountedOnWhateverTheMachineSays(t *testing.T) {
 
 // A clock that is near is followed slowly: time never runs back, and a moment of a wrong
 // clock moves nothing.
-func TestAClockThatIsNearIsFollowed(t *testing.T) {
+func TestClock_FollowsSmallOffset(t *testing.T) {
 	n := newNode(t)
 	for _, off := range []time.Duration{40 * time.Minute, -40 * time.Minute} {
 		right := n.wall
@@ -71,7 +71,7 @@ func TestAClockThatIsNearIsFollowed(t *testing.T) {
 	}
 }
 
-func TestAnOperatorSaysThatTheClockIsRight(t *testing.T) {
+func TestClock_OperatorAcceptsSystemClock(t *testing.T) {
 	n := newNode(t)
 	right := n.wall
 	n.wall = n.wall.AddDate(1, 0, 0)
@@ -90,7 +90,7 @@ func TestAnOperatorSaysThatTheClockIsRight(t *testing.T) {
 }
 
 // What a node believes when it starts.
-func TestAStartCountsOnOrAsks(t *testing.T) {
+func TestClock_StartContinuesOrNeedsConfirmation(t *testing.T) {
 	const month = 30 * 24 * time.Hour
 	for name, c := range map[string]struct {
 		off     time.Duration // for how long the node was down
@@ -137,7 +137,7 @@ func TestAStartCountsOnOrAsks(t *testing.T) {
 
 // Time servers are believed where nobody knows better, and not against what was counted
 // since they were believed.
-func TestTimeServersAreBelievedOnce(t *testing.T) {
+func TestClock_TrustsTimeServersOnce(t *testing.T) {
 	n := newNode(t)
 	n.wantTime("at first", n.wall)
 	right := n.wall.AddDate(0, 2, 0)
@@ -158,7 +158,7 @@ func TestTimeServersAreBelievedOnce(t *testing.T) {
 	n.wantTime("when they jump", right)
 }
 
-func TestAMachineThatSleptHasTheRightTime(t *testing.T) {
+func TestClock_CorrectAfterSuspend(t *testing.T) {
 	n := newNode(t)
 	n.clockStatus.Boot = 1
 	n.start()
@@ -169,7 +169,7 @@ func TestAMachineThatSleptHasTheRightTime(t *testing.T) {
 }
 
 // A quiet node that is switched off was not off since its last message.
-func TestAQuietNodeCommitsTheTime(t *testing.T) {
+func TestClock_IdleNodeCommitsTime(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
 	commits := n.commits
@@ -186,7 +186,7 @@ func TestAQuietNodeCommitsTheTime(t *testing.T) {
 }
 
 // The machine was off for two months, and the server has worked for two hours before it learns that.
-func TestWhatHappensWhileTheTimeIsBehindIsNotDeletedEarly(t *testing.T) {
+func TestClock_LagCausesNoEarlyDeletion(t *testing.T) {
 	const off = 60 * aDay
 	for name, c := range map[string]struct {
 		knows   bool // the machine has a clock that goes on without power
@@ -220,7 +220,7 @@ func TestWhatHappensWhileTheTimeIsBehindIsNotDeletedEarly(t *testing.T) {
 	}
 }
 
-func TestAMistakeThatIsTakenBackKeepsNothingLonger(t *testing.T) {
+func TestClock_RevertedJumpExtendsNoRetention(t *testing.T) {
 	n := newNode(t)
 	n.keepChanges(aDay)
 	n.wall = n.wall.AddDate(5, 0, 0)

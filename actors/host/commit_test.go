@@ -17,7 +17,7 @@ var (
 )
 
 // Rule 3: persist, then release.
-func TestNothingIsReleasedBeforeItIsDurable(t *testing.T) {
+func TestCommit_ReleasesOnlyWhenDurable(t *testing.T) {
 	n := newNode(t)
 	a, b, c := n.sharing()
 	n.submitAs("first", "r", a, Say("x"), Signal("p"))
@@ -47,7 +47,7 @@ func TestNothingIsReleasedBeforeItIsDurable(t *testing.T) {
 	}
 }
 
-func TestOutcomesLeaveInStepOrderRepliesBeforeEvents(t *testing.T) {
+func TestCommit_ReleasesInStepOrderRepliesFirst(t *testing.T) {
 	n := newNode(t)
 	a, b, _ := n.sharing()
 	n.submitAs("1", "r", a, Say("x"))
@@ -62,7 +62,7 @@ func TestOutcomesLeaveInStepOrderRepliesBeforeEvents(t *testing.T) {
 		fmt.Sprintf("Pulsed 0 of %d", b), "3 denied", "4", "5 conflict", "6", "7", fmt.Sprintf("Said 2 of %d", a), "flush")
 }
 
-func TestStepsGoOnWhileAGroupIsInSync(t *testing.T) {
+func TestCommit_StepsContinueDuringSync(t *testing.T) {
 	n := newNode(t)
 	n.submit("1", 1, Say("x"), Set("a", 5))
 	n.run()
@@ -96,7 +96,7 @@ func TestStepsGoOnWhileAGroupIsInSync(t *testing.T) {
 }
 
 // Whoever hears an event may ask for it at once.
-func TestAQuerySeesWhatWasReleasedAndNothingElse(t *testing.T) {
+func TestQuery_SeesOnlyReleasedWrites(t *testing.T) {
 	n := newNode(t)
 	a := func() uint64 {
 		r := n.look(1, Get("a"))
@@ -126,7 +126,7 @@ func TestAQuerySeesWhatWasReleasedAndNothingElse(t *testing.T) {
 	n.Release(g)
 }
 
-func TestAGroupWithoutWritesIsNotCommitted(t *testing.T) {
+func TestCommit_SkipsGroupWithoutWrites(t *testing.T) {
 	n := newNode(t)
 	n.submit("x", 1, Say("x"))
 	n.settle()
@@ -153,7 +153,7 @@ func TestAGroupWithoutWritesIsNotCommitted(t *testing.T) {
 }
 
 // The stamp is the commit's, in commit order, and goes on after a restart.
-func TestStampsGrowWithCommits(t *testing.T) {
+func TestCommit_RevisionsIncrease(t *testing.T) {
 	n := newNode(t)
 	var revisions []uint64
 	for range 2 {
@@ -187,7 +187,7 @@ func TestStampsGrowWithCommits(t *testing.T) {
 	}
 }
 
-func TestAFailedCommitReleasesNothing(t *testing.T) {
+func TestCommit_FailureReleasesNothing(t *testing.T) {
 	n := newNode(t)
 	n.submit("x", 1, Say("x"))
 	n.run()
@@ -199,7 +199,7 @@ func TestAFailedCommitReleasesNothing(t *testing.T) {
 	n.want("after a failed commit")
 }
 
-func TestWhatCannotBeReadIsRefusedAndTheRestGoesOn(t *testing.T) {
+func TestCommit_ReadErrorFailsOnlyItsCall(t *testing.T) {
 	n := newNode(t)
 	n.submit("x", 1, Say("x"))
 	n.settle()
@@ -226,7 +226,7 @@ func logKeyOf(ref entity.Ref, seq uint64) []byte {
 	return append(key, 1).U64(seq)
 }
 
-func TestAPanicStaysInItsCall(t *testing.T) {
+func TestCommit_PanicFailsOnlyItsCall(t *testing.T) {
 	n := newNode(t)
 	n.submit("1", 1, Say("x"))
 	n.submit("2", 1, Say("no"), Panic("a bug"))
@@ -236,7 +236,7 @@ func TestAPanicStaysInItsCall(t *testing.T) {
 	n.want("a bug among others", "1", "Said 1 of 1", "2 internal", "3 too_large", "4", "Said 2 of 1", "flush")
 }
 
-func TestAGroupHoldsWhatCameWhileTheLastOneSynced(t *testing.T) {
+func TestCommit_BatchesOutcomesDuringSync(t *testing.T) {
 	n := newNode(t)
 	for i := range 100 {
 		n.submit("x", uint64(1+i%10), Say("x"))
@@ -252,7 +252,7 @@ func TestAGroupHoldsWhatCameWhileTheLastOneSynced(t *testing.T) {
 	}
 }
 
-func TestABusyShardDoesNotKeepALaterOneFromCommitting(t *testing.T) {
+func TestCommit_BusyShardStarvesNoOther(t *testing.T) {
 	n := newNode(t)
 	busy, calm := uint64(1), uint64(2)
 	if n.call(&DoRequest{CounterId: busy}).To.Shard() > n.call(&DoRequest{CounterId: calm}).To.Shard() {

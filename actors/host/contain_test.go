@@ -16,7 +16,7 @@ func (panickingListener) Released()               { panic("released") }
 
 // Whoever panics at what they are told harms nobody else: the node answers on, and
 // counts nothing as under way that is not.
-func TestWhoeverPanicsHarmsNobodyElse(t *testing.T) {
+func TestCallbacks_PanicIsIsolated(t *testing.T) {
 	c := newHostFixture(t, panickingListener{})
 	defer c.stop()
 	ref := entity.Conversation(c.caller("ann").Tenant, 1)

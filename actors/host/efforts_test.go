@@ -10,7 +10,7 @@ import (
 	"kith/actors/policy"
 )
 
-func TestSlowStepsCountAgainstTheirCallerAtOnce(t *testing.T) {
+func TestTimeBudget_ChargesSlowStepsImmediately(t *testing.T) {
 	for told, want := range map[bool][]bool{false: {true, true, false, false}, true: {true, false, false, false}} {
 		usual, _ := policy.Profile("kaliu")
 		n := newNode(t, func(c *Config) { c.Tenants["acme"] = &usual })

@@ -20,7 +20,7 @@ func flooded(t *testing.T) *node {
 	return n
 }
 
-func TestFewTellsOfOneCallerRunAtATime(t *testing.T) {
+func TestOutbox_LimitsConcurrentTellsPerCaller(t *testing.T) {
 	n := flooded(t)
 	for range 5 {
 		if len(n.turns) < 2 || n.outbox.callers[n.call(&DoRequest{CounterId: 1}).Caller.Ref()].running != 2 {
@@ -36,7 +36,7 @@ func TestFewTellsOfOneCallerRunAtATime(t *testing.T) {
 	}
 }
 
-func TestNoTellWaitsForTheFloodOfSomebodyElse(t *testing.T) {
+func TestOutbox_FloodDoesNotDelayOtherCallers(t *testing.T) {
 	n := flooded(t)
 	stuck := n.turns
 	n.turns = nil
@@ -54,7 +54,7 @@ func TestNoTellWaitsForTheFloodOfSomebodyElse(t *testing.T) {
 	n.wantNumbers("the counter that both have told", n.numbers(19, Get("a")), 2)
 }
 
-func TestTwoWhoShareTheirPairsHaveOnlyTheTurnsOfTwo(t *testing.T) {
+func TestOutbox_SharedPairsGetNoExtraTurns(t *testing.T) {
 	n := flooded(t)
 	stuck := n.turns
 	n.turns = nil
@@ -74,7 +74,7 @@ func TestTwoWhoShareTheirPairsHaveOnlyTheTurnsOfTwo(t *testing.T) {
 	n.wantNumbers("the last", n.numbers(19, Get("a")), 2)
 }
 
-func TestAMethodThatYieldsAddsNothingToALongQueue(t *testing.T) {
+func TestOutbox_YieldingMethodIsRefusedWhileQueueIsLong(t *testing.T) {
 	n := newNode(t)
 	var acts []*Act
 	for range 3 * maxQueued {

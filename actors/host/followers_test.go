@@ -84,7 +84,7 @@ func (n *node) wantJournal(what string, want int) {
 	}
 }
 
-func TestTheEventsOfAnEntityAreHandledInOrderOneAtATime(t *testing.T) {
+func TestConsumer_HandlesEventsInOrderPerEntity(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Note(1), Say("bread"))
 	n.submit("b", 2, Say("tea"))
@@ -113,7 +113,7 @@ func TestTheEventsOfAnEntityAreHandledInOrderOneAtATime(t *testing.T) {
 	}
 }
 
-func TestWithoutFollowersTheJournalIsEmpty(t *testing.T) {
+func TestConsumer_JournalIsEmptyWithoutAny(t *testing.T) {
 	n := newNode(t)
 	n.submit("a", 1, Say("x"))
 	n.settle()
@@ -132,7 +132,7 @@ func TestWithoutFollowersTheJournalIsEmpty(t *testing.T) {
 	n.wantJournal("when nobody follows any more", 0)
 }
 
-func TestAnEventThatFailsIsTriedAgainBeforeTheNextAndTheOthersGoOn(t *testing.T) {
+func TestConsumer_FailureBlocksOnlyItsEntity(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Say("bread"))
 	n.settle()
@@ -171,7 +171,7 @@ func TestAnEventThatFailsIsTriedAgainBeforeTheNextAndTheOthersGoOn(t *testing.T)
 	n.wantRows("in the end", 0, 0, 0)
 }
 
-func TestAHurriedEventIsTriedAtOnceAndNotAgainAfterItsDelay(t *testing.T) {
+func TestConsumer_ForcedRetryRunsOnce(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"))
 	n.settle()
@@ -192,7 +192,7 @@ func TestAHurriedEventIsTriedAtOnceAndNotAgainAfterItsDelay(t *testing.T) {
 	o.want(t, "after its delay")
 }
 
-func TestAnEventIsGivenUpWhenItIsTooOldAndCanBeReplayed(t *testing.T) {
+func TestConsumer_DeadLettersExpiredEvent(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	giveUp := TaskGiveUp.Of(n.config.Tenants["acme"])
 	n.submit("a", 1, Say("milk"), Say("bread"))
@@ -225,7 +225,7 @@ func TestAnEventIsGivenUpWhenItIsTooOldAndCanBeReplayed(t *testing.T) {
 }
 
 // What was not handled when the power went comes again, and so does what was handled just before.
-func TestAFollowerGoesOnAfterARestart(t *testing.T) {
+func TestConsumer_ResumesAfterRestart(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Say("bread"))
 	n.submit("b", 2, Say("tea"))
@@ -250,7 +250,7 @@ func TestAFollowerGoesOnAfterARestart(t *testing.T) {
 }
 
 // A server may be off for longer than an event is retried. Each event still gets an attempt.
-func TestAFollowerThatIsAWeekBehindGetsEverything(t *testing.T) {
+func TestConsumer_CatchesUpAfterAWeek(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Say("bread"))
 	n.run()
@@ -268,7 +268,7 @@ func TestAFollowerThatIsAWeekBehindGetsEverything(t *testing.T) {
 	o.want(t, "a week later", "1/1", "1/1", "1/2")
 }
 
-func TestEventsWaitForTheirFollower(t *testing.T) {
+func TestConsumer_EventsWaitWhileItIsMissing(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"))
 	n.settle()
@@ -289,7 +289,7 @@ func TestEventsWaitForTheirFollower(t *testing.T) {
 }
 
 // An answer that takes an hour delays only the events of its entity.
-func TestAnEventThatTakesLongHoldsUpNobody(t *testing.T) {
+func TestConsumer_SlowEventBlocksNoOthers(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("milk"), Say("bread"))
 	n.submit("b", 2, Say("tea"))
@@ -343,7 +343,7 @@ func (c panickingConsumer) Handle(e entity.JournalEntry, done func(error)) {
 	}
 }
 
-func TestAnEventAtWhichAFollowerPanicsBecomesADeadLetter(t *testing.T) {
+func TestConsumer_DeadLettersEventOnPanic(t *testing.T) {
 	o := &fakeConsumer{}
 	n := newNode(t, func(c *Config) { c.Consumers = map[string]Consumer{"clerk": panickingConsumer{o, 2}} })
 	n.submit("a", 1, Say("milk"), Say("bread"), Say("salt"))
@@ -359,7 +359,7 @@ func TestAnEventAtWhichAFollowerPanicsBecomesADeadLetter(t *testing.T) {
 }
 
 // While one event fails, thousands that follow it wait in the store.
-func TestThousandsOfEventsAreNotInMemoryAndAllHandledInOrder(t *testing.T) {
+func TestConsumer_BacklogStaysOnDiskAndInOrder(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("first"))
 	n.settle()
@@ -400,7 +400,7 @@ func (n *node) inMemory() (most int) {
 	return most
 }
 
-func TestADamagedRowHoldsTheJournalForThreeDays(t *testing.T) {
+func TestConsumer_WaitsThreeDaysAtDamagedRow(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	n.submit("a", 1, Say("lost"))
 	n.run()
@@ -427,7 +427,7 @@ func TestADamagedRowHoldsTheJournalForThreeDays(t *testing.T) {
 	n.wantJournal("in the end", 0)
 }
 
-func TestAFollowerSleepsThroughEventsForOthers(t *testing.T) {
+func TestConsumer_NotWokenByUnrelatedEvents(t *testing.T) {
 	n, o := newFakeConsumer(t)
 	if _, err := n.Tail(TailRequest{Who: "operator"}); err != nil { // From now on all events are in the journal.
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 
 // Two look where a log stands. When somebody leaves, what the first one has read may be
 // older than that, and it is too late to notice what was published in between.
-func TestAHeadThatWasReadBeforeItWasForgottenIsNotRemembered(t *testing.T) {
+func TestHeadCache_DiscardsReadFromBeforeInvalidation(t *testing.T) {
 	var h headCache
 	ref := entity.Conversation(1, 5)
 	_, room := h.get(ref)

@@ -114,7 +114,7 @@ func (c *orderChecker) reply(ref entity.Ref, seq uint64) {
 	c.replied[ref] = max(c.replied[ref], seq)
 }
 
-func TestManyCallersKeepTheOrderOfEachEntity(t *testing.T) {
+func TestHost_KeepsOrderPerEntity(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	const callers, calls, counters = 8, 600, 40
 	crowd := newOrderChecker(t)
@@ -175,7 +175,7 @@ func TestManyCallersKeepTheOrderOfEachEntity(t *testing.T) {
 	}
 }
 
-func TestStopAnswersEveryAcceptedCallAndRefusesLaterOnes(t *testing.T) {
+func TestHost_StopDrainsAcceptedCalls(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	for range 20 {
 		c := newHostFixture(t, nil)
@@ -246,7 +246,7 @@ func (s slowStore) Low() bool {
 
 // A call that came before Stop is one of those that Stop answers for, even if
 // it has not reached its entity.
-func TestStopSeesACallThatIsJustComingIn(t *testing.T) {
+func TestHost_StopSeesRacingCall(t *testing.T) {
 	store := slowStore{&Store{}, make(chan struct{}), make(chan struct{})}
 	c := newHostFixture(t, nil, func(cfg *Config) { cfg.Storage = store })
 	answered := make(chan *entity.Error, 1)
@@ -282,7 +282,7 @@ func (l *oneShotListener) Published(e *entity.Event) {
 
 func (*oneShotListener) Released() {}
 
-func TestTellsArriveInProductionToo(t *testing.T) {
+func TestHost_DeliversTells(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	l := &oneShotListener{ref: 9, over: make(chan struct{})}
 	c := newHostFixture(t, l)
@@ -304,7 +304,7 @@ func TestTellsArriveInProductionToo(t *testing.T) {
 	}
 }
 
-func TestAFailedCommitIsFatalAndAnswersNobody(t *testing.T) {
+func TestHost_FailedCommitIsFatal(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	c := newHostFixture(t, nil)
 	broken := errors.New("the disk is on fire")
@@ -322,7 +322,7 @@ func TestAFailedCommitIsFatalAndAnswersNobody(t *testing.T) {
 	}
 }
 
-func TestAHostThatCannotReadItsStoreDoesNotStart(t *testing.T) {
+func TestHost_StartFailsOnUnreadableStore(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	c := newHostFixture(t, nil)
 	done := make(chan struct{})
@@ -340,7 +340,7 @@ func TestAHostThatCannotReadItsStoreDoesNotStart(t *testing.T) {
 	}
 }
 
-func TestWorkersRunWhatIsScheduledInOrderUntilTheyStop(t *testing.T) {
+func TestDispatcher_RunsInOrderUntilStopped(t *testing.T) {
 	var running sync.WaitGroup
 	w := newDispatcher(&running)
 	var got []int

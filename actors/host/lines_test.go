@@ -41,7 +41,7 @@ func (n *node) turnsUntil(said string) int {
 
 // 26 people ask for more than the pool can answer. Somebody who asks once in a while
 // waits for one question of each, and not for all that they have asked.
-func TestWhoAsksALotWaitsForHimself(t *testing.T) {
+func TestFairQueue_HeavyUserDelaysNoOthers(t *testing.T) {
 	const greedy, calls = 26, 7
 	n := newNode(t)
 	n.numbers(1, Say("x"))
@@ -84,7 +84,7 @@ func TestWhoAsksALotWaitsForHimself(t *testing.T) {
 	}
 }
 
-func TestWhatWaitsIsBoundedAndWhoHasNothingWaitingFindsRoom(t *testing.T) {
+func TestFairQueue_BoundedButAdmitsIdleUser(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
 	n.heard = nil
@@ -115,7 +115,7 @@ func TestWhatWaitsIsBoundedAndWhoHasNothingWaitingFindsRoom(t *testing.T) {
 }
 
 // A client that asks and disconnects, again and again, costs the others nothing.
-func TestWhatNobodyWaitsForIsNotRun(t *testing.T) {
+func TestFairQueue_SkipsCanceledQueries(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
 	left := false
@@ -156,7 +156,7 @@ func TestWhatNobodyWaitsForIsNotRun(t *testing.T) {
 
 // Whoever charges a caller learns what was read and written for them, also through
 // what a query asks others.
-func TestAResultSaysWhatItTook(t *testing.T) {
+func TestResult_ReportsCost(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"), Set("a", 1))
 	n.numbers(2, Say("x"), Set("a", 1))
@@ -177,7 +177,7 @@ func TestAResultSaysWhatItTook(t *testing.T) {
 }
 
 // A query may leave out what has not been written since; so in doubt it has been.
-func TestTheLastCommitOfAnEntityIsNeverSaidToBeEarlier(t *testing.T) {
+func TestLastWrites_NeverUnderestimates(t *testing.T) {
 	n := newNode(t)
 	one, two := entity.Conversation(n.tenant("acme"), 1), entity.Conversation(n.tenant("acme"), 2)
 	n.numbers(1, Say("x"))
@@ -196,7 +196,7 @@ func TestTheLastCommitOfAnEntityIsNeverSaidToBeEarlier(t *testing.T) {
 }
 
 // Each question of the greedy one lets the rest of the pool run, as if it were slow.
-func TestSlowQuestionsOfOneUserLeaveWorkersForOthers(t *testing.T) {
+func TestFairQueue_SlowUserLeavesWorkersFree(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
 	n.queue.maxRunning = 2
@@ -226,7 +226,7 @@ func TestSlowQuestionsOfOneUserLeaveWorkersForOthers(t *testing.T) {
 	}
 }
 
-func TestTheTimeOfAStepIsInItsResult(t *testing.T) {
+func TestResult_ReportsStepTime(t *testing.T) {
 	n := newNode(t)
 	n.Observe = func(*Activation, *Job, entity.Env, *entity.Outcome) { n.elapsed += time.Second }
 	var took time.Duration
@@ -237,7 +237,7 @@ func TestTheTimeOfAStepIsInItsResult(t *testing.T) {
 }
 
 // Queries are charged when they have run, so a line of slow ones would be free for minutes.
-func TestAQueryOfAClientThatHasWaitedTooLongIsNotRun(t *testing.T) {
+func TestFairQueue_SkipsExpiredQueries(t *testing.T) {
 	n := newNode(t)
 	var got entity.Result
 	c := n.call(&LookRequest{CounterId: 1})

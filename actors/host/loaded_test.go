@@ -7,7 +7,7 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-func TestTheLeastRecentlyUsedEntitiesMakeRoom(t *testing.T) {
+func TestPassivation_EvictsLeastRecentlyUsed(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
 	first := n.loaded.Load()

@@ -10,7 +10,7 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-func TestNobodyQueuesWorkFasterThanItIsDone(t *testing.T) {
+func TestBackpressure_RefusesCallerWithBacklog(t *testing.T) {
 	var walks, tells []*Act
 	for to := range uint64(maxBacklogContinuations) {
 		walks, tells = append(walks, GoOn(Add("a"))), append(tells, To(10+to, Add("a")))
@@ -49,7 +49,7 @@ func TestNobodyQueuesWorkFasterThanItIsDone(t *testing.T) {
 	}
 }
 
-func TestTimersThatYieldKeepPaceWithTheirTells(t *testing.T) {
+func TestBackpressure_DefersYieldingTimers(t *testing.T) {
 	n := newNode(t)
 	for _, m := range n.Registry.Methods() {
 		m.Yields = m.Internal

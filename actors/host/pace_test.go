@@ -46,7 +46,7 @@ func (n *node) heardAs(user string, req *DoRequest) bool {
 	return len(reply.Numbers) == 1
 }
 
-func TestAPacedCommandRunsOncePerPaceForEachCallerAndEntityAndAnswersAll(t *testing.T) {
+func TestThrottle_RunsOncePerIntervalCallerAndEntity(t *testing.T) {
 	n := pacedNode(t)
 	ran := 0
 	for range 90 { // Nine seconds, ten calls a second.
@@ -72,7 +72,7 @@ func TestAPacedCommandRunsOncePerPaceForEachCallerAndEntityAndAnswersAll(t *test
 }
 
 // What ends a state is heard however soon it comes; but a flood of it is not.
-func TestWhatEndsAStateIsHeardWithinThePace(t *testing.T) {
+func TestThrottle_AcceptsCallThatEndsState(t *testing.T) {
 	n := pacedNode(t)
 	for i, c := range []struct {
 		after time.Duration
@@ -97,7 +97,7 @@ func (n *node) wantNumbersAfter(d time.Duration, counter, want uint64) {
 	n.wantNumbers("a", n.numbers(counter, Get("a")), want)
 }
 
-func TestAPaceHoldsAcrossTheTimeAfterWhichOldOnesAreForgotten(t *testing.T) {
+func TestThrottle_HoldsAcrossPeriods(t *testing.T) {
 	n := pacedNode(t)
 	n.knock("ann", 9)
 	n.pass(throttlePeriod - time.Second)
@@ -115,7 +115,7 @@ func TestAPaceHoldsAcrossTheTimeAfterWhichOldOnesAreForgotten(t *testing.T) {
 	}
 }
 
-func TestAPaceThatIsLongerThanWhatIsRememberedIsRefused(t *testing.T) {
+func TestThrottle_RejectsIntervalLongerThanPeriod(t *testing.T) {
 	n := newNode(t)
 	n.Registry.ByName("Counters.Do").Pace = throttlePeriod + 1
 	if _, err := NewCore(n.config); err == nil {
@@ -123,7 +123,7 @@ func TestAPaceThatIsLongerThanWhatIsRememberedIsRefused(t *testing.T) {
 	}
 }
 
-func TestWhatPacesRememberIsBoundedAndOldOnesAreForgotten(t *testing.T) {
+func TestThrottle_MemoryIsBounded(t *testing.T) {
 	n := pacedNode(t)
 	p := &throttle{}
 	method := n.Registry.ByName("Counters.Do")
@@ -145,7 +145,7 @@ func TestWhatPacesRememberIsBoundedAndOldOnesAreForgotten(t *testing.T) {
 	}
 }
 
-func TestACallThatComesTooSoonIsAnsweredAtOnceAndChangesNothing(t *testing.T) {
+func TestThrottle_EarlyCallIsAnsweredWithoutEffect(t *testing.T) {
 	n := pacedNode(t)
 	n.submit("first", 1, Say("x"))
 	n.submit("second", 1, Say("y"))
@@ -158,7 +158,7 @@ func TestACallThatComesTooSoonIsAnsweredAtOnceAndChangesNothing(t *testing.T) {
 }
 
 // Or the corrected call would be answered and dropped.
-func TestARefusedCallDoesNotUseUpThePace(t *testing.T) {
+func TestThrottle_RefundsRefusedCall(t *testing.T) {
 	n := pacedNode(t)
 	var got entity.Result
 	n.Submit(n.callBy(n.caller("acme", "ann"), &DoRequest{CounterId: 1, Acts: []*Act{Refuse(uint32(entity.Invalid))}}), func(r entity.Result) { got = r })

@@ -29,7 +29,7 @@ func (r *backfillConsumer) Handle(e entity.JournalEntry, done func(error)) {
 
 // A new follower that wants the past finds thousands of logs, while more is said, and while the power
 // goes again and again.
-func TestANewFollowerReadsAllLogsWhileItFollows(t *testing.T) {
+func TestConsumer_BackfillsWhileHandlingNewEvents(t *testing.T) {
 	const logs, long = 2000, 7
 	n := newNode(t)
 	rng := rand.New(rand.NewPCG(1, 2))

@@ -9,7 +9,7 @@ import (
 	"kith/actors/pb"
 )
 
-func TestQuotasGrantABurstAndThenTheirRate(t *testing.T) {
+func TestQuota_GrantsBurstThenRate(t *testing.T) {
 	n := newNode(t)
 	b := &Activation{core: n.Core}
 	granted := func(speaker uint64, burst int) (count int) {
@@ -34,7 +34,7 @@ func TestQuotasGrantABurstAndThenTheirRate(t *testing.T) {
 	}
 }
 
-func TestNoMinuteHasMoreThanThirtySearchesAndARefusedOneReadsNothing(t *testing.T) {
+func TestQuota_LimitsSearchesBeforeReading(t *testing.T) {
 	reg, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)

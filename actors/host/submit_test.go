@@ -14,7 +14,7 @@ import (
 	"kith/actors/policy"
 )
 
-func TestTheBoundOfAMailboxRefusesClientsAndNoTells(t *testing.T) {
+func TestSubmit_FullMailboxRefusesCallsButNotTells(t *testing.T) {
 	n := newNode(t, func(c *Config) { c.MaxMailbox = 3 })
 	n.submit("teller", 1, Say("x"), To(2, Add("told")), To(3, Add("told")))
 	n.run()
@@ -34,7 +34,7 @@ func TestTheBoundOfAMailboxRefusesClientsAndNoTells(t *testing.T) {
 	n.want("when there is room", "later", "flush")
 }
 
-func TestTellsTakeNoRoomInAMailbox(t *testing.T) {
+func TestSubmit_TellsDoNotFillMailbox(t *testing.T) {
 	n := newNode(t, func(c *Config) { c.MaxMailbox = 1 })
 	for from := uint64(10); from < 13; from++ {
 		n.submit("teller", from, To(1, Add("a")))
@@ -49,7 +49,7 @@ func TestTellsTakeNoRoomInAMailbox(t *testing.T) {
 	}
 }
 
-func TestTooManyBytesThatWaitRefuseClients(t *testing.T) {
+func TestSubmit_RefusesOverPendingBytesLimit(t *testing.T) {
 	n := newNode(t, func(c *Config) { c.MaxUnreleasedBytes = 1 })
 	n.submit("first", 1, Say("x"))
 	n.run()
@@ -64,7 +64,7 @@ func TestTooManyBytesThatWaitRefuseClients(t *testing.T) {
 	}
 }
 
-func TestAGroupEndsWhenItIsFull(t *testing.T) {
+func TestCommit_GroupSizeIsBounded(t *testing.T) {
 	queue := []commitItem{{bytes: maxGroupBytes - 1}, {bytes: 1}, {bytes: 1}}
 	g := &Group{}
 	if n := g.add(queue); n != 2 {
@@ -75,7 +75,7 @@ func TestAGroupEndsWhenItIsFull(t *testing.T) {
 	}
 }
 
-func TestTooManyUnreleasedOutcomesRefuseClientsAndNoTells(t *testing.T) {
+func TestSubmit_RefusesOverPendingOutcomesLimit(t *testing.T) {
 	n := newNode(t, func(c *Config) { c.MaxUnreleased = 3 })
 	n.submit("teller", 1, Say("x"), To(2, Add("told")))
 	for i := range 4 {
@@ -93,7 +93,7 @@ func TestTooManyUnreleasedOutcomesRefuseClientsAndNoTells(t *testing.T) {
 	n.wantNumbers("told", n.numbers(2, Get("told")), 1)
 }
 
-func TestANearlyFullDiskRefusesCommandsAndReadsOn(t *testing.T) {
+func TestSubmit_LowDiskRefusesCommandsButNotQueries(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"), Set("a", 4))
 	n.heard = nil
@@ -107,7 +107,7 @@ func TestANearlyFullDiskRefusesCommandsAndReadsOn(t *testing.T) {
 	n.wantNumbers("seq", n.numbers(1, Say("z")), 2)
 }
 
-func TestAFullQueryPoolRefuses(t *testing.T) {
+func TestQuery_FullPoolRefuses(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("x"))
 	n.full = true
@@ -130,7 +130,7 @@ func TestAFullQueryPoolRefuses(t *testing.T) {
 	}
 }
 
-func TestPositionsAndPagesAreOfTheDurableView(t *testing.T) {
+func TestQuery_PositionsAndPagesAreDurable(t *testing.T) {
 	n := newNode(t)
 	ann, one := n.caller("acme", "ann"), entity.Conversation(n.tenant("acme"), 1)
 	n.numbers(1, Say("x"))
@@ -162,7 +162,7 @@ func TestPositionsAndPagesAreOfTheDurableView(t *testing.T) {
 	}
 }
 
-func TestAQueryThatPanicsStaysAlone(t *testing.T) {
+func TestQuery_PanicIsIsolated(t *testing.T) {
 	n := newNode(t)
 	if r := n.look(1, Panic("a bug")); r.Err == nil || r.Err.Code != entity.Internal {
 		t.Errorf("a query that panics: %v", r.Err)
@@ -173,7 +173,7 @@ func TestAQueryThatPanicsStaysAlone(t *testing.T) {
 }
 
 // Rule 13: a tenant is part of an entity's name.
-func TestTwoTenantsNeverMeet(t *testing.T) {
+func TestTenants_AreIsolated(t *testing.T) {
 	n := newNode(t)
 	n.numbers(1, Say("of acme"), Set("a", 1))
 	theirs := n.callBy(n.caller("zeta", "ann"), &DoRequest{CounterId: 1, Acts: []*Act{Get("a"), Say("of zeta")}})
@@ -222,7 +222,7 @@ func TestTwoTenantsNeverMeet(t *testing.T) {
 	n.answer()
 }
 
-func TestTenantsKeepTheirNumbersForEver(t *testing.T) {
+func TestTenants_KeepTheirNumbers(t *testing.T) {
 	n := newNode(t)
 	acme, zeta := n.tenant("acme"), n.tenant("zeta")
 	if acme == zeta || acme == 0 || zeta == 0 {
@@ -258,7 +258,7 @@ func TestTenantsKeepTheirNumbersForEver(t *testing.T) {
 
 // An entity that does not exist costs nothing: whoever guesses ids fills no
 // memory.
-func TestEntitiesThatDoNotExistDoNotStayInMemory(t *testing.T) {
+func TestPassivation_UnloadsNonexistentEntities(t *testing.T) {
 	n := newNode(t)
 	for id := range uint64(100_000) {
 		n.submit("x", 1+id*0x9E3779B1%(1<<40), Refuse(denied))
@@ -277,7 +277,7 @@ func TestEntitiesThatDoNotExistDoNotStayInMemory(t *testing.T) {
 	}
 }
 
-func TestIdleEntitiesArePutAwayButNoneWithSomethingPending(t *testing.T) {
+func TestPassivation_UnloadsIdleButNotPendingEntities(t *testing.T) {
 	n := newNode(t, func(c *Config) { c.IdleAfter = time.Minute })
 	n.numbers(1, Say("x"))
 	n.numbers(2, Say("x"))
@@ -308,7 +308,7 @@ func TestIdleEntitiesArePutAwayButNoneWithSomethingPending(t *testing.T) {
 	n.wantNumbers("seq, after it came back", n.numbers(2, Say("!")), 4)
 }
 
-func TestBriefEntitiesArePutAwaySooner(t *testing.T) {
+func TestPassivation_UnloadsShortLivedEntitiesSooner(t *testing.T) {
 	n := newNode(t, func(c *Config) {
 		c.IdleAfter, c.ShortIdleAfter = time.Minute, time.Second
 		c.ShortLived = func(ref entity.Ref) bool { return ref.ID == 1 }
@@ -327,7 +327,7 @@ func TestBriefEntitiesArePutAwaySooner(t *testing.T) {
 	}
 }
 
-func TestTheCoreIsMeasured(t *testing.T) {
+func TestMetrics_CoverCore(t *testing.T) {
 	n := newNode(t)
 	reg := prometheus.NewRegistry()
 	n.Register(reg)

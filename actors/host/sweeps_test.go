@@ -22,7 +22,7 @@ func (n *node) keepChanges(life time.Duration) {
 	n.start()
 }
 
-func TestAShorterTimeAppliesToOldData(t *testing.T) {
+func TestSweeper_ShorterTTLAppliesToOldData(t *testing.T) {
 	const counters = 3 * sweptPerTick
 	n := newNode(t)
 	for counter := range uint64(counters) {
@@ -47,7 +47,7 @@ func TestAShorterTimeAppliesToOldData(t *testing.T) {
 	}
 }
 
-func TestDeadLettersAreNotKeptForEver(t *testing.T) {
+func TestSweeper_DeletesExpiredDeadLetters(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a")))
 	n.run()
@@ -61,7 +61,7 @@ func TestDeadLettersAreNotKeptForEver(t *testing.T) {
 	n.wantRows("after 30 days", 0, 0, 0)
 }
 
-func TestATimeThatIsChangedBackDuringTheSweepAppliesAgain(t *testing.T) {
+func TestSweeper_HandlesTTLRevertedDuringSweep(t *testing.T) {
 	const counters = 3 * sweptPerTick
 	n := newNode(t)
 	for counter := range uint64(counters) {
@@ -86,7 +86,7 @@ func TestATimeThatIsChangedBackDuringTheSweepAppliesAgain(t *testing.T) {
 	}
 }
 
-func TestMetricsSayWhatWasSweptAndHowLateThatIs(t *testing.T) {
+func TestSweeper_ReportsCountsAndLag(t *testing.T) {
 	n := newNode(t)
 	n.keepChanges(aDay)
 	n.tick()

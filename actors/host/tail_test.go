@@ -22,7 +22,7 @@ func (n *node) watch(who string, after uint64) (seqs string, t Tail) {
 	return seqs, t
 }
 
-func TestWhoeverWatchesSeesEachEventOnceAndOthersWaitForNobody(t *testing.T) {
+func TestTail_ShowsEachEventOnceWithoutBlocking(t *testing.T) {
 	n := newNode(t)
 	n.submit("a", 1, Say("before"))
 	n.settle()
@@ -57,7 +57,7 @@ func TestWhoeverWatchesSeesEachEventOnceAndOthersWaitForNobody(t *testing.T) {
 	}
 }
 
-func TestWhoeverWatchesABusyServerLearnsThatEventsAreMissing(t *testing.T) {
+func TestTail_ReportsMissedEvents(t *testing.T) {
 	n := newNode(t)
 	n.submit("a", 1, Say("x"))
 	n.settle()

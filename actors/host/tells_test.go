@@ -36,7 +36,7 @@ func (n *node) wantRows(what string, outbox, dead, heard int) {
 	}
 }
 
-func TestATellIsDeliveredAfterItsCommitAndForgotten(t *testing.T) {
+func TestOutbox_DeliversAfterCommitAndCleansUp(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a"), Say("told")))
 	n.run()
@@ -84,7 +84,7 @@ func (n *node) texts(counter uint64) (all []string) {
 	return all
 }
 
-func TestTellsOfAPairComeInOrderOneAtATime(t *testing.T) {
+func TestOutbox_DeliversInOrderPerPair(t *testing.T) {
 	n := newNode(t)
 	var want []string
 	for i := range 20 {
@@ -109,7 +109,7 @@ func TestTellsOfAPairComeInOrderOneAtATime(t *testing.T) {
 	n.wantRows("when all is settled", 0, 0, 0)
 }
 
-func TestTellsGoOnAfterARestart(t *testing.T) {
+func TestOutbox_ResumesAfterRestart(t *testing.T) {
 	// Crash after each number of commits: nothing is lost, nothing runs twice.
 	for crash := range 12 {
 		n := newNode(t)
@@ -138,7 +138,7 @@ func TestTellsGoOnAfterARestart(t *testing.T) {
 	}
 }
 
-func TestATellThatComesTwiceIsHeardOnce(t *testing.T) {
+func TestOutbox_DuplicateTakesEffectOnce(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a")), To(2, Add("a"), Refuse(overloaded)), To(2, Panic("a bug")), To(2, Add("b")))
 	for more := true; more; {
@@ -165,7 +165,7 @@ func TestATellThatComesTwiceIsHeardOnce(t *testing.T) {
 	}
 }
 
-func TestAnOverloadedTellIsTriedAgainWithBackoff(t *testing.T) {
+func TestOutbox_RetriesOverloadWithBackoff(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a"), Refuse(overloaded)), To(2, Add("b")), To(3, Add("c")))
 	n.settle()
@@ -190,7 +190,7 @@ func TestAnOverloadedTellIsTriedAgainWithBackoff(t *testing.T) {
 	n.wantNumbers("a, b", n.numbers(2, Get("a"), Get("b")), 0, 0)
 }
 
-func TestATellThatPanicsIsParkedAfterFiveTriesAndCanBeReplayed(t *testing.T) {
+func TestOutbox_DeadLettersAfterFivePanics(t *testing.T) {
 	n := newNode(t)
 	tries := 0
 	n.config.Observe = func(_ *Activation, j *Job, _ entity.Env, out *entity.Outcome) {
@@ -231,7 +231,7 @@ func TestATellThatPanicsIsParkedAfterFiveTriesAndCanBeReplayed(t *testing.T) {
 }
 
 // A parked tell whose bug is gone runs, also beside later tells of its pair.
-func TestAReplayedDeadLetterRuns(t *testing.T) {
+func TestDeadLetters_ReplayRunsTell(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a")))
 	n.run()
@@ -253,7 +253,7 @@ func TestAReplayedDeadLetterRuns(t *testing.T) {
 	}
 }
 
-func TestARefusedTellIsDone(t *testing.T) {
+func TestOutbox_DoesNotRetryRefusal(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a"), Refuse(denied)), To(2, Add("a")))
 	n.settle()
@@ -264,7 +264,7 @@ func TestARefusedTellIsDone(t *testing.T) {
 	}
 }
 
-func TestATellThatIsMoreThanAStepMayDoIsParked(t *testing.T) {
+func TestOutbox_DeadLettersTellOverStepLimit(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Write(1<<20)), To(2, Add("a")))
 	n.settle()
@@ -272,7 +272,7 @@ func TestATellThatIsMoreThanAStepMayDoIsParked(t *testing.T) {
 	n.wantNumbers("a, told after it", n.numbers(2, Get("a")), 1)
 }
 
-func TestASecondReplayWaitsForTheFirst(t *testing.T) {
+func TestDeadLetters_OneReplayAtATime(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Write(1<<20)))
 	n.settle()
@@ -332,7 +332,7 @@ func (n *node) wantWaiting(methods ...string) {
 }
 
 // An upgrade in pieces, or a step back, must not lose what another version has promised.
-func TestATellOfAMethodThatNobodyKnowsWaitsForAServerThatDoes(t *testing.T) {
+func TestOutbox_KeepsUnknownMethod(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a")), To(3, Add("a")))
 	n.run()
@@ -355,7 +355,7 @@ func TestATellOfAMethodThatNobodyKnowsWaitsForAServerThatDoes(t *testing.T) {
 }
 
 // What nobody knows stays a dead letter, and keeps no others from being replayed.
-func TestADeadLetterOfAMethodThatNobodyKnowsStays(t *testing.T) {
+func TestDeadLetters_UnknownMethodStays(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a")))
 	n.run()
@@ -374,7 +374,7 @@ func TestADeadLetterOfAMethodThatNobodyKnowsStays(t *testing.T) {
 	}
 }
 
-func TestATellOfATenantThatIsGoneIsParked(t *testing.T) {
+func TestOutbox_DeadLettersTellOfRemovedTenant(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a")))
 	n.run()
@@ -388,7 +388,7 @@ func TestATellOfATenantThatIsGoneIsParked(t *testing.T) {
 }
 
 // A tell may tell: all the way round and to the end.
-func TestATellMayTell(t *testing.T) {
+func TestOutbox_TellMaySendTells(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a"), To(3, Add("a"), To(1, Add("a")), To(2, Add("a")))))
 	n.settle()
@@ -412,7 +412,7 @@ func (e *outboxProbe) Published(event *entity.Event) {
 
 // Who connects when an event has just been published has missed it, and must wait for
 // what it tells them.
-func TestWhatAnEventTellsIsExpectedBeforeItIsPublished(t *testing.T) {
+func TestOutbox_QueuesTellsBeforePublishing(t *testing.T) {
 	e := &outboxProbe{}
 	n := newNode(t, func(c *Config) { e.Listener, c.Listener = c.Listener, e })
 	e.pending = func() int { return n.PendingTells() }
@@ -424,7 +424,7 @@ func TestWhatAnEventTellsIsExpectedBeforeItIsPublished(t *testing.T) {
 	}
 }
 
-func TestNoCrashLeavesTheNoteThatATellWasHeard(t *testing.T) {
+func TestInbox_CleanedUpAfterCrash(t *testing.T) {
 	for crash := range 12 {
 		n := newNode(t)
 		for i := range 3 {
@@ -446,7 +446,7 @@ func TestNoCrashLeavesTheNoteThatATellWasHeard(t *testing.T) {
 	}
 }
 
-func TestNotesOfTellsAreSweptAFewAtATime(t *testing.T) {
+func TestInbox_SweptInBatches(t *testing.T) {
 	n := newNode(t, func(c *Config) { c.MaxTellsPerCaller = 1000 })
 	for i := range uint64(seeksPerTick) {
 		n.submit("teller", 1, To(2+i, Say("told")))

@@ -74,7 +74,7 @@ func (n *node) wantPointers(what string, want int) {
 	}
 }
 
-func TestATimerFiresOnceWithinTwoSecondsOfItsTime(t *testing.T) {
+func TestTimers_FireOnceWithinTwoSeconds(t *testing.T) {
 	n := newNode(t)
 	n.timed(1, Later("a", n.in(90*time.Second), Say("now")))
 	n.pass(89 * time.Second)
@@ -87,14 +87,14 @@ func TestATimerFiresOnceWithinTwoSecondsOfItsTime(t *testing.T) {
 	n.wantPointers("when it has fired", 0)
 }
 
-func TestATimerOfATimePastFiresAtTheNextLook(t *testing.T) {
+func TestTimers_OverdueFireAtNextTick(t *testing.T) {
 	n := newNode(t)
 	n.timed(1, Later("a", n.in(-time.Hour), Say("late")))
 	n.tick()
 	n.want("a second later", "Said 1 of 1", "flush")
 }
 
-func TestTimersCanWaitUntilTheErasedAreErasedAgain(t *testing.T) {
+func TestTimers_CanStartPaused(t *testing.T) {
 	n := newNode(t, func(c *Config) { c.TimersPaused = true })
 	n.timed(1, Later("a", n.in(-time.Hour), Say("late")))
 	n.tick()
@@ -104,7 +104,7 @@ func TestTimersCanWaitUntilTheErasedAreErasedAgain(t *testing.T) {
 	n.want("afterwards", "Said 1 of 1", "flush")
 }
 
-func TestANodeDoesNotLookAtTheStoreWhileNoTimerIsDue(t *testing.T) {
+func TestTimers_ReadNothingUntilDue(t *testing.T) {
 	n := newNode(t)
 	n.timed(1, Later("a", n.in(time.Hour), Say("x")))
 	n.tick()
@@ -130,7 +130,7 @@ func (c snapshotCounter) Snapshot() entity.Snapshot {
 	return c.Storage.Snapshot()
 }
 
-func TestTimersFireAfterARestartOnce(t *testing.T) {
+func TestTimers_FireOnceAfterRestart(t *testing.T) {
 	// Crash after each number of commits on the way.
 	for crash := range 4 {
 		n := newNode(t)
@@ -156,7 +156,7 @@ func TestTimersFireAfterARestartOnce(t *testing.T) {
 	}
 }
 
-func TestATimerThatCameDueWhileTheNodeWasDownFires(t *testing.T) {
+func TestTimers_FireIfDueDuringDowntime(t *testing.T) {
 	n := newNode(t)
 	n.clockStatus.Boot = 1
 	n.start()
@@ -167,7 +167,7 @@ func TestATimerThatCameDueWhileTheNodeWasDownFires(t *testing.T) {
 	n.want("after the start", "Said 1 of 1", "flush")
 }
 
-func TestTimersOfAnEntityFireInTheOrderOfTheirTimes(t *testing.T) {
+func TestTimers_FireInTimeOrder(t *testing.T) {
 	n := newNode(t)
 	var want []string
 	var acts []*Act
@@ -184,7 +184,7 @@ func TestTimersOfAnEntityFireInTheOrderOfTheirTimes(t *testing.T) {
 	}
 }
 
-func TestATimerWaitsForItsTimeWhateverTheMachineSays(t *testing.T) {
+func TestTimers_IgnoreSystemClockJump(t *testing.T) {
 	n := newNode(t)
 	n.timed(1, Later("a", n.in(2*time.Hour), Say("x")))
 	n.wall = n.wall.AddDate(5, 0, 0)
@@ -202,7 +202,7 @@ func TestATimerWaitsForItsTimeWhateverTheMachineSays(t *testing.T) {
 
 // What a clock that was ahead has timed must not wait for years, and what was timed
 // before goes on waiting.
-func TestTimersAreGivenOnceMoreWhenTheTimeIsSetBack(t *testing.T) {
+func TestTimers_RefireAfterClockSetBack(t *testing.T) {
 	n := newNode(t)
 	n.wall = n.wall.AddDate(5, 0, 0)
 	n.AcceptClock()
@@ -236,7 +236,7 @@ func (n *node) counters(shard uint16, count int) (all []uint64) {
 	return all
 }
 
-func TestMoreTimersThanMayBeOnTheirWayAllFire(t *testing.T) {
+func TestTimers_AllFireBeyondConcurrencyLimit(t *testing.T) {
 	n := newNode(t)
 	const each = 3 * maxFiring / entity.Shards
 	at := n.in(time.Minute)
@@ -271,7 +271,7 @@ func TestMoreTimersThanMayBeOnTheirWayAllFire(t *testing.T) {
 	}
 }
 
-func TestTimersThatWaitToBeTriedAgainKeepNoOthersBack(t *testing.T) {
+func TestTimers_RetriesBlockNoOthers(t *testing.T) {
 	n := newNode(t)
 	counter := n.counters(9, 2)
 	var acts []*Act
@@ -288,7 +288,7 @@ func TestTimersThatWaitToBeTriedAgainKeepNoOthersBack(t *testing.T) {
 	}
 }
 
-func TestARefusedTimerIsOver(t *testing.T) {
+func TestTimers_RefusalIsNotRetried(t *testing.T) {
 	n := newNode(t)
 	n.timed(1, Later("a", n.in(time.Second), Add("undone"), Refuse(denied)))
 	n.tick()
@@ -299,7 +299,7 @@ func TestARefusedTimerIsOver(t *testing.T) {
 	}
 }
 
-func TestAnOverloadedTimerIsTriedAgainWithBackoff(t *testing.T) {
+func TestTimers_RetryOverloadWithBackoff(t *testing.T) {
 	n := newNode(t)
 	n.config.Observe = nil
 	var tries []time.Duration
@@ -331,7 +331,7 @@ func TestAnOverloadedTimerIsTriedAgainWithBackoff(t *testing.T) {
 	}
 }
 
-func TestATimerThatPanicsIsParkedAfterFiveTriesAndCanBeReplayed(t *testing.T) {
+func TestTimers_DeadLetterAfterFivePanics(t *testing.T) {
 	n := newNode(t)
 	tries := 0
 	n.config.Observe = func(_ *Activation, j *Job, _ entity.Env, out *entity.Outcome) {
@@ -360,7 +360,7 @@ func TestATimerThatPanicsIsParkedAfterFiveTriesAndCanBeReplayed(t *testing.T) {
 	n.wantRows("when they are parked again", 0, 2, 0)
 }
 
-func TestATimerOfAMethodThatNobodyKnowsWaitsForAServerThatDoes(t *testing.T) {
+func TestTimers_KeepUnknownMethod(t *testing.T) {
 	n := newNode(t)
 	n.timed(1, Later("a", n.in(time.Second), Add("a")))
 	again := n.unknowing()
@@ -377,7 +377,7 @@ func TestATimerOfAMethodThatNobodyKnowsWaitsForAServerThatDoes(t *testing.T) {
 	n.wantRows("when it has run", 0, 0, 0)
 }
 
-func TestATimerOfATenantThatIsGoneWaitsForIt(t *testing.T) {
+func TestTimers_WaitForRemovedTenant(t *testing.T) {
 	n := newNode(t)
 	n.timed(1, Say("x"), Later("a", n.in(time.Second), Say("y")))
 	all := n.config.Tenants
@@ -394,7 +394,7 @@ func TestATimerOfATenantThatIsGoneWaitsForIt(t *testing.T) {
 	n.want("when it is back", "Said 2 of 1", "flush")
 }
 
-func TestATimerThatComesLateOrTwiceFiresOnce(t *testing.T) {
+func TestTimers_LateOrDuplicateFiresOnce(t *testing.T) {
 	n := newNode(t)
 	again := n.in(time.Hour)
 	n.timed(1, Later("a", n.in(time.Second), Add("fired"), Later("a", again, Add("again"))))
@@ -416,9 +416,9 @@ func TestATimerThatComesLateOrTwiceFiresOnce(t *testing.T) {
 	n.wantPointers("when all is over", 0)
 }
 
-// TestTheIndexHasEachTimerOnceWhateverIsSetAndCancelled sets, replaces and cancels
+// TestTimers_IndexHasEachTimerOnce sets, replaces and cancels
 // timers, in one Step and in many, some of them on their way.
-func TestTheIndexHasEachTimerOnceWhateverIsSetAndCancelled(t *testing.T) {
+func TestTimers_IndexHasEachTimerOnce(t *testing.T) {
 	n := newNode(t)
 	at := n.in(time.Minute)
 	n.submit("set", 1, Later("a", at, Add("1")), Later("a", at+1, Add("2")), Later("a", at, Add("a")), Later("b", at, Add("b")))

@@ -13,7 +13,7 @@ func newConcurrentConsumer(t *testing.T) (*node, *fakeConsumer) {
 	return newNode(t, func(c *Config) { c.Consumers = map[string]Consumer{"courier": o} }), o
 }
 
-func TestAFollowerCostsNothingBeforeItsFirstEventAndKnowsItAfterARestart(t *testing.T) {
+func TestConsumer_IdleUntilStartEvent(t *testing.T) {
 	n, o := newConcurrentConsumer(t)
 	n.submit("a", 1, Say("early"))
 	n.settle()
@@ -26,7 +26,7 @@ func TestAFollowerCostsNothingBeforeItsFirstEventAndKnowsItAfterARestart(t *test
 	o.want(t, "after the note and a restart", "1/3")
 }
 
-func TestEventsThatComeTogetherWaitInTheJournal(t *testing.T) {
+func TestConsumer_ConcurrentEventsStayInJournal(t *testing.T) {
 	n, o := newConcurrentConsumer(t)
 	n.submit("a", 1, Say("early"), Note(1), Say("milk"), Say("bread"), Say("salt"))
 	n.settle()

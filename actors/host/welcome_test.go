@@ -10,7 +10,7 @@ import (
 
 // What users have not been told in time their rows do not say: perhaps there are
 // conversations of which a device hears nothing.
-func TestWhoHasNotBeenToldAllMayHaveMissedSomething(t *testing.T) {
+func TestInitialPositions_IncompleteWhileTellsArePending(t *testing.T) {
 	reg, err := entity.New(feature.All...)
 	if err != nil {
 		t.Fatal(err)

@@ -24,7 +24,7 @@ func (e busyActor) run(ctx actor.Context, w *dispatcher, ran int) {
 	}
 }
 
-func TestEntitiesThatAreNeverIdleDoNotKeepOthersWaiting(t *testing.T) {
+func TestDispatcher_BusyEntitiesStarveNoOthers(t *testing.T) {
 	var running sync.WaitGroup
 	w := newDispatcher(&running)
 	w.start()

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestValuesOutOfBoundsAreRefusedWithTheirKey(t *testing.T) {
+func TestValidate_NamesKeyOutOfBounds(t *testing.T) {
 	const day = 24 * time.Hour
 	var keys policyKeys
 	rows := Int(declareIn(&keys, "a", "rows", 5, Setting[int]{Min: 1, Max: 10}))
@@ -49,7 +49,7 @@ func TestValuesOutOfBoundsAreRefusedWithTheirKey(t *testing.T) {
 	}
 }
 
-func TestAWrongDeclarationIsToldWhenARegistryIsMade(t *testing.T) {
+func TestDeclarations_RejectInvalidKey(t *testing.T) {
 	good := Setting[int]{Unit: "rows", Min: 1, Max: 10, About: "bounds rows."}
 	with := func(change func(*Setting[int])) Setting[int] {
 		s := good
@@ -82,7 +82,7 @@ func TestAWrongDeclarationIsToldWhenARegistryIsMade(t *testing.T) {
 	}
 }
 
-func TestThereAreNoMoreKeysThanAPolicyHasRoomFor(t *testing.T) {
+func TestDeclarations_RejectTooManyKeys(t *testing.T) {
 	var keys policyKeys
 	for range maxPolicyKeys + 1 {
 		declareIn(&keys, "a", "key", 1, Setting[int]{})

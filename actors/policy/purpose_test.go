@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAWrongPurposeIsToldWhenARegistryIsMade(t *testing.T) {
+func TestDeclarations_RejectInvalidPurpose(t *testing.T) {
 	good := Purpose{"contacts", 1, "to find people", nil}
 	for _, c := range []struct {
 		purpose Purpose

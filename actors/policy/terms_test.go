@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestWhichTermsAreRequired(t *testing.T) {
+func TestTerms_Required(t *testing.T) {
 	day := func(n int) time.Time { return time.Date(2027, 1, n, 0, 0, 0, 0, time.UTC) }
 	terms := &Terms{{Number: 1, From: day(1)}, {Number: 2, From: day(2)}, {Number: 3, From: day(3), Material: true}, {Number: 4, From: day(4)}}
 	for _, c := range []struct {

@@ -13,7 +13,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func TestAFileIsMadeOnceAndReplacedWhole(t *testing.T) {
+func TestKeyFile_CreatedOnceAndReplacedAtomically(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a", "b", "key")
 	for _, step := range []struct {
 		write      func(string, []byte) error

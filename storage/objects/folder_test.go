@@ -48,7 +48,7 @@ func files(t *testing.T, dir string) (found []string) {
 	return found
 }
 
-func TestAFileIsLinkedAndPrivate(t *testing.T) {
+func TestFolder_LinksFileWithPrivateMode(t *testing.T) {
 	s, dir := newFolder(t)
 	path := local(t, []byte("a"))
 	must(t, s.Put(t.Context(), abc, path))
@@ -63,7 +63,7 @@ func TestAFileIsLinkedAndPrivate(t *testing.T) {
 	}
 }
 
-func TestAFileFromAnotherDiskIsCopied(t *testing.T) {
+func TestFolder_CopiesAcrossDisks(t *testing.T) {
 	s, dir := newFolder(t)
 	f, err := os.CreateTemp("/dev/shm", "kith")
 	if err != nil {
@@ -79,7 +79,7 @@ func TestAFileFromAnotherDiskIsCopied(t *testing.T) {
 	}
 }
 
-func TestChangesAreSyncedInTheirOrder(t *testing.T) {
+func TestFolder_SyncsChangesInOrder(t *testing.T) {
 	s, dir := newFolder(t)
 	var got []string
 	objects.OnSync(t, func(path string) error {
@@ -110,7 +110,7 @@ func TestChangesAreSyncedInTheirOrder(t *testing.T) {
 	want("a Put after a restart", first...)
 }
 
-func TestAFailedPutLeavesTheOldObjectAndNothingElse(t *testing.T) {
+func TestFolder_FailedPutKeepsOldObject(t *testing.T) {
 	s, dir := newFolder(t)
 	put(t, s, abc, []byte("old"))
 	objects.OnSync(t, func(string) error { return syscall.ENOSPC })
@@ -122,7 +122,7 @@ func TestAFailedPutLeavesTheOldObjectAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestWhatACrashLeavesIsNoObjectAndGoesWithIt(t *testing.T) {
+func TestFolder_HidesAndDeletesTempFiles(t *testing.T) {
 	s, dir := newFolder(t)
 	crash := func() {
 		must(t, os.MkdirAll(filepath.Join(dir, "7/abc"), 0o700))
@@ -145,7 +145,7 @@ func TestWhatACrashLeavesIsNoObjectAndGoesWithIt(t *testing.T) {
 	}
 }
 
-func TestAnObjectThatShrinksWhileItIsReadIsDamaged(t *testing.T) {
+func TestFolder_TruncationDuringReadIsDamage(t *testing.T) {
 	s, dir := newFolder(t)
 	put(t, s, abc, noise(100))
 	r, err := s.Open(t.Context(), abc, 0, 100)
@@ -157,7 +157,7 @@ func TestAnObjectThatShrinksWhileItIsReadIsDamaged(t *testing.T) {
 	}
 }
 
-func TestAFolderThatIsGoneIsNotTakenForAnEmptyOne(t *testing.T) {
+func TestFolder_MissingRootIsError(t *testing.T) {
 	s, dir := newFolder(t)
 	put(t, s, abc, nil)
 	must(t, os.Rename(dir, dir+"-moved"))

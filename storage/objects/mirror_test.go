@@ -10,7 +10,7 @@ import (
 	"kith/storage/objects"
 )
 
-func TestAMirrorReplacesWhatIsThereAlsoFromAnotherDisk(t *testing.T) {
+func TestMirror_ReplacesObjectsAcrossDisks(t *testing.T) {
 	froms := []string{t.TempDir()}
 	if dir, err := os.MkdirTemp("/dev/shm", "kith-"); err == nil { // Linux has another file system there.
 		defer os.RemoveAll(dir)

@@ -81,7 +81,7 @@ func wantOpenError(t *testing.T, s objects.Store, name string, offset, length in
 	}
 }
 
-func TestBothStoresKeepTheSamePromises(t *testing.T) {
+func TestStore_Conformance(t *testing.T) {
 	server, prefixes := objectstest.NewServer(t), 0
 	stores := map[string]func() (objects.Store, error){
 		"folder": func() (objects.Store, error) { return objects.Folder(t.TempDir()) },

@@ -21,7 +21,7 @@ func newBucket(t testing.TB, c objects.S3Config) objects.Store {
 	return s
 }
 
-func TestAnS3ThatIsGoneFailsAndWorksWhenItIsBack(t *testing.T) {
+func TestS3_RecoversAfterOutage(t *testing.T) {
 	server := objectstest.NewServer(t)
 	server.Stop()
 	s := newBucket(t, server.Config)
@@ -38,7 +38,7 @@ func TestAnS3ThatIsGoneFailsAndWorksWhenItIsBack(t *testing.T) {
 	}
 }
 
-func TestASilentS3EndsEveryCall(t *testing.T) {
+func TestS3_TimesOutOnSilentServer(t *testing.T) {
 	t.Parallel()
 	const size = 32 << 20 // more than the kernel buffers
 	server := objectstest.NewServer(t)
@@ -62,7 +62,7 @@ func TestASilentS3EndsEveryCall(t *testing.T) {
 	read(t, s, name(1), 0, 1)
 }
 
-func TestSlowReadersAreBoundedAndHoldUpNoChange(t *testing.T) {
+func TestS3_SlowReadersBlockNoWrites(t *testing.T) {
 	t.Parallel()
 	s, content := newBucket(t, objectstest.S3(t)), noise(20_000)
 	put(t, s, abc, content)
@@ -87,7 +87,7 @@ func TestSlowReadersAreBoundedAndHoldUpNoChange(t *testing.T) {
 	read(t, s, abc, 0, 1)
 }
 
-func TestAServerThatDiesGivesNoShortBody(t *testing.T) {
+func TestS3_TruncatedBodyIsError(t *testing.T) {
 	const size = 32 << 20
 	server := objectstest.NewServer(t)
 	s, path := newBucket(t, server.Config), local(t, nil)
@@ -102,7 +102,7 @@ func TestAServerThatDiesGivesNoShortBody(t *testing.T) {
 	}
 }
 
-func TestWrongKeysAndBucketsFailWithoutSecrets(t *testing.T) {
+func TestS3_ErrorsContainNoSecrets(t *testing.T) {
 	good := objectstest.S3(t)
 	wrongSecret, wrongKey, wrongBucket := good, good, good
 	wrongSecret.SecretKeyFile = local(t, []byte(objectstest.Secret+"2"))
@@ -117,7 +117,7 @@ func TestWrongKeysAndBucketsFailWithoutSecrets(t *testing.T) {
 	}
 }
 
-func TestObjectsLieBelowThePrefixAndOthersAreNotListed(t *testing.T) {
+func TestS3_UsesOnlyItsPrefix(t *testing.T) {
 	server := objectstest.NewServer(t)
 	c := server.Config
 	c.Prefix = "one/"
@@ -130,7 +130,7 @@ func TestObjectsLieBelowThePrefixAndOthersAreNotListed(t *testing.T) {
 	}
 }
 
-func TestBadSettingsAreNamedButNotRepeated(t *testing.T) {
+func TestS3_ValidateOmitsValues(t *testing.T) {
 	secret := local(t, []byte("hush\n"))
 	must(t, os.Chmod(secret, 0o600))
 	good := objects.S3Config{URL: "https://s3.example.com/", Bucket: "kith", Prefix: "a/b", AccessKey: "key", SecretKeyFile: secret}

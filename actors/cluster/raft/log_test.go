@@ -72,7 +72,7 @@ func (d *disk) text(l *Log) string {
 	return text + fmt.Sprintf(" vote %d/%d", l.state.vote, l.state.term)
 }
 
-func TestALogIsTheSameAfterAPowerCut(t *testing.T) {
+func TestLog_SurvivesPowerCut(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		do   func(*Log) error
@@ -101,7 +101,7 @@ func TestALogIsTheSameAfterAPowerCut(t *testing.T) {
 	}
 }
 
-func TestALogSaysWhatItDoesNotHave(t *testing.T) {
+func TestLog_ReportsMissingEntries(t *testing.T) {
 	d := newDisk(t)
 	l := d.filled()
 	d.must(l.trim(3))
@@ -120,7 +120,7 @@ func TestALogSaysWhatItDoesNotHave(t *testing.T) {
 	}
 }
 
-func TestALogCountsTheBytesOfItsEntries(t *testing.T) {
+func TestLog_CountsEntryBytes(t *testing.T) {
 	const each = 1000
 	d := newDisk(t)
 	l := d.filled()
@@ -138,7 +138,7 @@ func TestALogCountsTheBytesOfItsEntries(t *testing.T) {
 	}
 }
 
-func TestALogWithAGapIsDamaged(t *testing.T) {
+func TestLog_GapIsDamage(t *testing.T) {
 	d := newDisk(t)
 	d.filled()
 	d.must(d.db.Commit([]entity.Write{{Key: entryKey(3)}}))

@@ -228,11 +228,11 @@ func simulate(w *rafttest.Sim) error {
 	})
 }
 
-func TestSimulatedFaultsLoseNothing(t *testing.T) {
+func TestSimulatedRaft_FaultsLoseNothing(t *testing.T) {
 	rafttest.Seeds(t, "./actors/cluster/raft", 4, func(o rafttest.Options) error { return simulate(rafttest.New(t, o)) })
 }
 
-func TestSimulatedRunsRepeatWithTheirSeed(t *testing.T) {
+func TestSimulatedRaft_IsDeterministic(t *testing.T) {
 	var digests []uint64
 	for _, seed := range []uint64{1, 1} {
 		w := rafttest.New(t, rafttest.Options{Seed: seed})
@@ -269,7 +269,7 @@ func TestMutants(t *testing.T) {
 }
 
 // The time is from the leader's power cut until another node acknowledges something.
-func TestSimulatedFailoversAreQuick(t *testing.T) {
+func TestSimulatedRaft_FailoverIsFast(t *testing.T) {
 	const perSeed, wantMedian, wantWorst = 10, 800 * time.Millisecond, 1500 * time.Millisecond
 	var took []time.Duration
 	rafttest.Seeds(t, "./actors/cluster/raft", 3, func(o rafttest.Options) error {

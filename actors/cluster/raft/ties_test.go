@@ -10,7 +10,7 @@ type nopMachine struct{}
 func (nopMachine) Apply(Entry) error { return nil }
 func (nopMachine) Sync() error       { return nil }
 
-func TestATieIsSettledLongBeforeTheNextTimeout(t *testing.T) {
+func TestSplitVote_ResolvesBeforeElectionTimeout(t *testing.T) {
 	var sent []*Message
 	members := map[uint64]*Member{} // The third one is off.
 	for _, id := range []uint64{1, 2} {
