@@ -8,8 +8,8 @@
 // leader a node knows which of its commands were never run, and sends exactly those again, in order (router.go).
 //
 // A single server is a Node without a group: it commits straight to its store. Its first invitation founds the group, with
-// that store as its first snapshot, while it goes on serving (join.go).
+// that store as its first snapshot, while it goes on serving (membership_join.go).
 //
-// Nodes talk HTTP over TLS 1.3, with one key that all of them share (link.go). From each node to each other one there is a
-// stream for Raft and one for notes: pulses, presence and signals (peers.go). A third one takes commands to the leader (lead.go).
+// Nodes talk HTTP over TLS 1.3, with one key that all of them share (transport.go). From each node to each other one there is a
+// stream for Raft and one for notes: pulses, presence and signals (peers.go). A third one takes commands to the leader (leader.go).
 package cluster

@@ -16,7 +16,7 @@ import (
 )
 
 // A simNode is a group in one thread. Its machine, router, courier and reception are real. It replaces the goroutines of
-// group.go and lead.go by tasks and events, and their streams by those below.
+// group.go and leader.go by tasks and events, and their streams by those below.
 type simNode struct {
 	*rafttest.Node
 	s    *simulation
