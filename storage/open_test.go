@@ -16,98 +16,10 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
-
-	"kith/actors/entity"
 )
 
 // long makes the tests run longer, with more places and rounds.
 var long = flag.Bool("long", false, "test more places and rounds")
-
-// rounds returns few, or many if the tests may take long.
-func rounds(few, many int) int {
-	if *long {
-		return many
-	}
-	return few
-}
-
-// small is the configuration of a small store on fs.
-func small(fs vfs.FS) Config {
-	return Config{FS: fs, Dir: "db", CacheBytes: 1 << 20, MemTableBytes: 256 << 10,
-		Random: rand.NewChaCha8([32]byte{})}
-}
-
-func mustOpen(t testing.TB, cfg Config) *DB {
-	t.Helper()
-	d, err := Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return d
-}
-
-func mustClose(t testing.TB, d *DB) {
-	t.Helper()
-	if err := d.Close(); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func mustCommit(t testing.TB, d *DB, group ...entity.Write) {
-	t.Helper()
-	if err := d.Commit(group); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func row(key, val string) entity.Write { return entity.Write{Key: []byte(key), Val: []byte(val)} }
-
-func gone(key string) entity.Write { return entity.Write{Key: []byte(key)} }
-
-func goneRange(key, end string) entity.Write {
-	return entity.Write{Key: []byte(key), End: []byte(end)}
-}
-
-// dump returns all rows of r as "key=val ", in order.
-func dump(t testing.TB, r entity.Reader) string {
-	t.Helper()
-	var b strings.Builder
-	err := r.Scan(nil, nil, false, func(key, val []byte) bool {
-		b.WriteString(string(key) + "=" + string(val) + " ")
-		return true
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return b.String()
-}
-
-func write(t testing.TB, fs vfs.FS, path string, b []byte) {
-	t.Helper()
-	f, err := fs.Create(path, vfs.WriteCategoryUnspecified)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := f.Write(bytes.Clone(b)); err != nil { // Write may change its argument
-		t.Fatal(err)
-	}
-	if err := errors.Join(f.Sync(), f.Close()); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func read(t testing.TB, fs vfs.FS, path string) []byte {
-	t.Helper()
-	f, err := fs.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b, err := io.ReadAll(f)
-	if err := errors.Join(err, f.Close()); err != nil {
-		t.Fatal(err)
-	}
-	return b
-}
 
 func TestOpen_KeepsRowsAndIncarnation(t *testing.T) {
 	fs := vfs.NewMem()

@@ -78,31 +78,3 @@ type Result struct {
 
 	Took time.Duration // for which it has held a worker, without waits; charged if it is long
 }
-
-// A Position is the state of a log for one viewer, in the durable view.
-type Position struct {
-	Ref           Ref
-	Head          uint64 // seq of the last event that the viewer may see; 0: none
-	Floor         uint64 // a viewer whose last event is before Floor-1 has missed events that are deleted
-	Epoch         string // seqs of different epochs cannot be compared
-	Ended         bool   // the viewer has left and will get no event after Head
-	Revision      uint64 // of the last event of the log
-	PushToMembers bool   // events are sent to all members, and not only to subscribers
-	Since         uint64 // the last seq when the viewer joined; 0: at the beginning
-	JoinSeq       uint64 // seq of the event in the viewer's own log that says they joined; only in a Welcome
-	Err           *Error // NotFound: there is no such log, or the viewer may not know of it
-	Fault         error  // the cause of an internal Err, for the server's log
-
-	RoomAccess *RoomAccess // only of a room
-}
-
-// A Page is a part of a log as one viewer may see it, in order, with a Hole for each part
-// that they may not see.
-type Page struct {
-	Events  []*Event
-	Through uint64 // the page covers the log up to this seq
-	Hidden  int    // events that were read only to find that they are not for the viewer
-	More    bool   // there is more in the durable view
-	Err     *Error
-	Fault   error // the cause of an internal Err, for the server's log
-}

@@ -609,3 +609,14 @@ func (e *Event) Wire() *pb.Event {
 }
 
 var unreadable = proto.GetExtension((&pb.Unreadable{}).ProtoReflect().Descriptor().Options(), pb.E_Event).(*pb.EventType).Number
+
+// A Page is a part of a log as one viewer may see it, in order, with a Hole for each part
+// that they may not see.
+type Page struct {
+	Events  []*Event
+	Through uint64 // the page covers the log up to this seq
+	Hidden  int    // events that were read only to find that they are not for the viewer
+	More    bool   // there is more in the durable view
+	Err     *Error
+	Fault   error // the cause of an internal Err, for the server's log
+}

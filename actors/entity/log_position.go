@@ -76,3 +76,20 @@ type InitialPositions struct {
 	Positions []Position // the user's own log first, then by their latest events
 	More      bool       // the user is in more conversations
 }
+
+// A Position is the state of a log for one viewer, in the durable view.
+type Position struct {
+	Ref           Ref
+	Head          uint64 // seq of the last event that the viewer may see; 0: none
+	Floor         uint64 // a viewer whose last event is before Floor-1 has missed events that are deleted
+	Epoch         string // seqs of different epochs cannot be compared
+	Ended         bool   // the viewer has left and will get no event after Head
+	Revision      uint64 // of the last event of the log
+	PushToMembers bool   // events are sent to all members, and not only to subscribers
+	Since         uint64 // the last seq when the viewer joined; 0: at the beginning
+	JoinSeq       uint64 // seq of the event in the viewer's own log that says they joined; only in a Welcome
+	Err           *Error // NotFound: there is no such log, or the viewer may not know of it
+	Fault         error  // the cause of an internal Err, for the server's log
+
+	RoomAccess *RoomAccess // only of a room
+}

@@ -371,3 +371,29 @@ func TestLog_CommandSeesPendingEvents(t *testing.T) {
 	}
 	w.settle()
 }
+
+func TestLog_DropRaisesFloor(t *testing.T) {
+	w := newFixture(t)
+	for range 6 {
+		w.must(Say("x"))
+	}
+	w.held = true
+	wantNumbers(t, "the log in the Step", w.must(DropEvents(2, 4), Say("gone: 2 to 4"), Log()), 7, 1, 5, 6, 7)
+	wantNumbers(t, "the log in the next", w.must(Log()), 1, 5, 6, 7)
+	if out := w.do(Quote(3)); out.Panic == "" {
+		t.Error("an event that was dropped can be read")
+	}
+	w.settle()
+	w.restart()
+	wantNumbers(t, "the log, cold", w.must(Log()), 1, 5, 6, 7)
+	if p := w.reg.Position(w.store.Rows(), one, ann, &w.policy, 1); p.Floor != 5 || p.Head != 7 {
+		t.Errorf("floor %d, head %d; want 5 and 7", p.Floor, p.Head)
+	}
+	wantCode(t, w.replay(ann, 3, 9).Err, entity.Expired)
+	if got := seqs(w.replay(ann, 4, 9)); !slices.Equal(got, []int{5, 6, 7}) {
+		t.Errorf("who has heard 4 gets %v, want 5 6 7", got)
+	}
+	if out := w.do(DropEvents(5, 7)); out.Panic == "" {
+		t.Error("the last event of a log can be dropped")
+	}
+}

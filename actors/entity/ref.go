@@ -1,10 +1,8 @@
 package entity
 
 import (
-	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
-	"encoding/hex"
 	"strconv"
 	"strings"
 
@@ -87,56 +85,6 @@ func SubjectNumber(t Tenant, subject string) uint64 {
 	return UserNumber(t, subject)
 }
 
-// A Secret has random bytes of a store, which are the key for hashing the numbers of
-// conversations, and data that must not be stored as it is (see View.Seal). Whoever knows the
-// number of an open conversation can join it, so it must not be possible to compute it from its
-// creator and a request id. Tests and simulations use the zero Secret.
-type Secret [32]byte
-
-// DirectNumber returns the number of the direct conversation of two users, in any order.
-func (s Secret) DirectNumber(t Tenant, a, b string) uint64 {
-	if b < a {
-		a, b = b, a
-	}
-	return s.number("direct", t, a, b)
-}
-
-// PageNumber returns the number of a user's page.
-func (s Secret) PageNumber(t Tenant, user string) uint64 { return s.number("page", t, user) }
-
-// ThreadNumber returns the number of the thread of a post in a tribe or on a page.
-func (s Secret) ThreadNumber(t Tenant, above, post uint64) uint64 {
-	return s.number("thread", t, strconv.FormatUint(above, 10), strconv.FormatUint(post, 10))
-}
-
-// CreatedNumber returns the number of the entity that a request creates. It is the same for a
-// retry.
-func (s Secret) CreatedNumber(t Tenant, user, device, requestID string) uint64 {
-	return s.number("created", t, user, device, requestID)
-}
-
-// HashedName returns the keyed hash that stands for an address or the like in rows, and names its entity.
-// The plus keeps it apart from all usernames.
-func (s Secret) HashedName(t Tenant, purpose string, parts ...string) string {
-	const bytes = 16 // So many that no two have the same.
-	return "+" + hex.EncodeToString(s.mac(purpose, t, parts...)[:bytes])
-}
-
-// HashPhone is Sealed for a phone number.
-func (s Secret) HashPhone(t Tenant, digits uint64) string {
-	return s.HashedName(t, "phone number", strconv.FormatUint(digits, 10))
-}
-
-func (s Secret) number(purpose string, t Tenant, parts ...string) uint64 {
-	return fold(s.mac(purpose, t, parts...))
-}
-
-func (s Secret) mac(purpose string, t Tenant, parts ...string) []byte {
-	mac := hmac.New(sha256.New, s[:])
-	_, _ = mac.Write(hashInput(purpose, t, parts)) // A hash never fails.
-	return mac.Sum(nil)
-}
-
 // hashNumber hashes its arguments.
 func hashNumber(purpose string, t Tenant, parts ...string) uint64 {
 	sum := sha256.Sum256(hashInput(purpose, t, parts))
@@ -156,4 +104,30 @@ func hashInput(purpose string, t Tenant, parts []string) []byte {
 		b = append(b, p...)
 	}
 	return b
+}
+
+// An assistant is a user for whom a model answers. It is a member of conversations like a person. Its own entity has no
+// rows and gets no tells, so that there is no list of who talks to it, and no entity through which all of them pass.
+
+// AssistantPrefix begins the user id of an assistant. Nobody can sign in with such an id.
+const AssistantPrefix = "assistant~"
+
+// FirstAssistant is the least number of an assistant. They have the last 2^24 of those of users, so that a number says whose it is.
+const FirstAssistant = 1<<NumberBits - 1<<24
+
+// IsAssistant reports whether a user id is reserved for an assistant, whether there is one or not.
+func IsAssistant(userID string) bool { return strings.HasPrefix(userID, AssistantPrefix) }
+
+// IsAssistant reports whether the Ref is that of such a user id.
+func (r Ref) IsAssistant() bool { return r.Kind == pb.Kind_USER && r.ID >= FirstAssistant }
+
+// AsAssistant runs a part of a Step in the name of an assistant: it is the caller for hooks, and the author of events.
+func (tx *Tx) AsAssistant(userID string, do func()) {
+	if !IsAssistant(userID) {
+		panic("entity: a Step cannot act in the name of a person who has not called it")
+	}
+	caller := tx.caller
+	defer func() { tx.caller = caller }()
+	tx.caller = tx.Person(userID)
+	do()
 }

@@ -7,6 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/descriptorpb"
 
+	"kith/actors/entity"
+	. "kith/actors/entity/entitytest"
 	"kith/actors/pb"
 )
 
@@ -65,5 +67,158 @@ func TestSchema_RejectsContradictoryTable(t *testing.T) {
 		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) || strings.Contains(got, "\n") {
 			t.Errorf("a table %s: %q, want %q", c.name, got, c.want)
 		}
+	}
+}
+
+func TestSchema_RejectsIncompleteTableOrEvent(t *testing.T) {
+	whole := func(number uint32) *pb.Table {
+		return &pb.Table{Number: number, Since: 1, Purpose: "to test", Life: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP}
+	}
+	for _, c := range []struct {
+		name   string
+		change func(*pb.Table)
+		want   string
+	}{
+		{"whole", func(*pb.Table) {}, ""},
+		{"number 0", func(b *pb.Table) { b.Number = 0 }, "table Second has the number 0x00"},
+		{"a number that is taken", func(b *pb.Table) { b.Number = 1 }, "table number 0x01 is taken by First and Second: the next free number is 0x02, the next free block begins at 0x08"},
+		{"a number too large for a key", func(b *pb.Table) { b.Number = 0x8000 }, "table Second has the number 0x8000; it must be from 1 to 0x7fff"},
+		{"without since", func(b *pb.Table) { b.Since = 0 }, "table Second has since: 0 in its option; what is new has since: 1"},
+		{"of a contract to come", func(b *pb.Table) { b.Since = entity.Contract + 1 }, "table Second has since: 2"},
+		{"without purpose", func(b *pb.Table) { b.Purpose = "" }, "table Second does not say what its data is kept for"},
+		{"without life", func(b *pb.Table) { b.Life = 0 }, "table Second does not say when a row goes; write life: WITH_ENTITY,"},
+		{"without erasure", func(b *pb.Table) { b.Erase = pb.Erase_ERASE_UNSPECIFIED }, "table Second does not say what happens when a person is erased"},
+	} {
+		second := whole(2)
+		c.change(second)
+		got, _ := checked(t, func(f *descriptorpb.FileDescriptorProto) {
+			declare(f, "First", pb.E_Table, whole(1))
+			declare(f, "Second", pb.E_Table, second)
+		})
+		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("a table %s: %q, want %q", c.name, got, c.want)
+		}
+	}
+	for _, c := range []struct {
+		name   string
+		number uint32
+		class  pb.Class
+		want   string
+	}{
+		{"whole", 2, pb.Class_CHANGE, ""}, {"with number 0", 0, pb.Class_CHANGE, "event Second has no number"},
+		{"with a number that is taken", 1, pb.Class_CHANGE, "event number 0x01 is taken by First and Second"},
+		{"without a class", 2, 0, "event Second has no class"},
+	} {
+		_, got := checked(t, func(f *descriptorpb.FileDescriptorProto) {
+			declare(f, "First", pb.E_Event, &pb.EventType{Number: 1, Class: pb.Class_HISTORY, Since: 1})
+			declare(f, "Second", pb.E_Event, &pb.EventType{Number: c.number, Class: c.class, Since: 1})
+		})
+		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("an event %s: %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+// Kith never takes a number that a feature of somebody else may have, nor they one of Kith's.
+func TestSchema_CustomFeaturesUseOwnNumberRange(t *testing.T) {
+	for _, c := range []struct {
+		pkg    string
+		number uint32
+		want   string
+	}{
+		{"kith.v1", 0x3FFF, ""},
+		{"kith.v1", 0x4000, "Thing has the number 0x4000, which is not for Kith"},
+		{"kith.v1", 0x7000, ""},
+		{"chess", 0x3FFF, "chess.Thing has the number 0x3fff, which is for Kith: take one from 0x4000 to 0x6fff"},
+		{"chess", 0x4000, ""},
+		{"chess", 0x6FFF, ""},
+		{"kithchess", 0x7000, "kithchess.Thing has the number 0x7000, which is for Kith"},
+	} {
+		table, event := checkedIn(t, c.pkg, func(f *descriptorpb.FileDescriptorProto) {
+			declare(f, "Thing", pb.E_Table, &pb.Table{Number: c.number, Since: 1, Purpose: "to test", Life: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP})
+			proto.SetExtension(f.MessageType[0].Options, pb.E_Event, &pb.EventType{Number: c.number, Class: pb.Class_CHANGE, Since: 1})
+		})
+		for what, got := range map[string]string{"table": table, "event": event} {
+			if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+				t.Errorf("%s %#x of %s: %q, want %q", what, c.number, c.pkg, got, c.want)
+			}
+		}
+	}
+}
+
+// The bytes of a map differ from one time to the next.
+func TestSchema_RejectsMapFields(t *testing.T) {
+	text := descriptorpb.FieldDescriptorProto_TYPE_STRING.Enum()
+	optional := descriptorpb.FieldDescriptorProto_LABEL_OPTIONAL.Enum()
+	entry := &descriptorpb.DescriptorProto{
+		Name: proto.String("WordsEntry"), Options: &descriptorpb.MessageOptions{MapEntry: proto.Bool(true)},
+		Field: []*descriptorpb.FieldDescriptorProto{
+			{Name: proto.String("key"), Number: proto.Int32(1), Type: text, Label: optional},
+			{Name: proto.String("value"), Number: proto.Int32(2), Type: text, Label: optional},
+		},
+	}
+	words := &descriptorpb.FieldDescriptorProto{
+		Name: proto.String("words"), Number: proto.Int32(1), TypeName: proto.String(".kith.sample.Inner.WordsEntry"),
+		Type: descriptorpb.FieldDescriptorProto_TYPE_MESSAGE.Enum(), Label: descriptorpb.FieldDescriptorProto_LABEL_REPEATED.Enum(),
+	}
+	inner := &descriptorpb.FieldDescriptorProto{
+		Name: proto.String("inner"), Number: proto.Int32(1), TypeName: proto.String(".kith.sample.Inner"),
+		Type: descriptorpb.FieldDescriptorProto_TYPE_MESSAGE.Enum(), Label: optional,
+	}
+	tables, events := checked(t, func(f *descriptorpb.FileDescriptorProto) {
+		f.MessageType = append(f.MessageType, &descriptorpb.DescriptorProto{
+			Name: proto.String("Inner"), Field: []*descriptorpb.FieldDescriptorProto{words}, NestedType: []*descriptorpb.DescriptorProto{entry},
+		})
+		declare(f, "Row", pb.E_Table, &pb.Table{Number: 1, Since: 1, Purpose: "to test", Life: pb.Table_WITH_ENTITY, Erase: pb.Erase_KEEP}, inner)
+		declare(f, "Fact", pb.E_Event, &pb.EventType{Number: 1, Class: pb.Class_CHANGE, Since: 1}, inner)
+	})
+	for what, got := range map[string]string{"Row": tables, "Fact": events} {
+		if !strings.Contains(got, what+" has a map") {
+			t.Errorf("%s: %q", what, got)
+		}
+	}
+}
+
+func TestSchema_JoinedFieldNeedsSeq(t *testing.T) {
+	number := &descriptorpb.FieldDescriptorProto{
+		Name: proto.String("seq"), Number: proto.Int32(1),
+		Type: descriptorpb.FieldDescriptorProto_TYPE_UINT64.Enum(), Label: descriptorpb.FieldDescriptorProto_LABEL_OPTIONAL.Enum(),
+	}
+	for _, by := range []string{"seq", "nothing", "said"} {
+		options := &descriptorpb.FieldOptions{}
+		proto.SetExtension(options, pb.E_Joined, by)
+		said := &descriptorpb.FieldDescriptorProto{
+			Name: proto.String("said"), Number: proto.Int32(2), TypeName: proto.String(".kith.sample.First"), Options: options,
+			Type: descriptorpb.FieldDescriptorProto_TYPE_MESSAGE.Enum(), Label: descriptorpb.FieldDescriptorProto_LABEL_OPTIONAL.Enum(),
+		}
+		_, got := checked(t, func(f *descriptorpb.FileDescriptorProto) {
+			declare(f, "First", pb.E_Event, &pb.EventType{Number: 1, Class: pb.Class_HISTORY, Since: 1})
+			declare(f, "Second", pb.E_Event, &pb.EventType{Number: 2, Class: pb.Class_CHANGE, Since: 1}, number, said)
+		})
+		if (by == "seq") != (got == "") {
+			t.Errorf("joined by %s: %q", by, got)
+		}
+	}
+}
+
+func TestSchema_TableNeedsOption(t *testing.T) {
+	defer func() {
+		if recover() == nil {
+			t.Error("it is")
+		}
+	}()
+	entity.OneRow[Said]()
+}
+
+// Numbers are taken in blocks; the sentence about a clash says which are free.
+func TestSchema_NumberClashSuggestsFreeRange(t *testing.T) {
+	_, got := checked(t, func(f *descriptorpb.FileDescriptorProto) {
+		for name, number := range map[string]uint32{"Old": 0x30, "New": 0x30, "Beside": 0x31, "Above": 0x4F} {
+			declare(f, name, pb.E_Event, &pb.EventType{Number: number, Class: pb.Class_CHANGE, Since: 1})
+		}
+	})
+	want := "event number 0x30 is taken by New and Old: the next free number is 0x32, the next free block begins at 0x50"
+	if got != want {
+		t.Errorf("%q, want %q", got, want)
 	}
 }

@@ -3,8 +3,61 @@ package entity
 import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
 	"strconv"
 )
+
+// A Secret has random bytes of a store, which are the key for hashing the numbers of
+// conversations, and data that must not be stored as it is (see View.Seal). Whoever knows the
+// number of an open conversation can join it, so it must not be possible to compute it from its
+// creator and a request id. Tests and simulations use the zero Secret.
+type Secret [32]byte
+
+// DirectNumber returns the number of the direct conversation of two users, in any order.
+func (s Secret) DirectNumber(t Tenant, a, b string) uint64 {
+	if b < a {
+		a, b = b, a
+	}
+	return s.number("direct", t, a, b)
+}
+
+// PageNumber returns the number of a user's page.
+func (s Secret) PageNumber(t Tenant, user string) uint64 { return s.number("page", t, user) }
+
+// ThreadNumber returns the number of the thread of a post in a tribe or on a page.
+func (s Secret) ThreadNumber(t Tenant, above, post uint64) uint64 {
+	return s.number("thread", t, strconv.FormatUint(above, 10), strconv.FormatUint(post, 10))
+}
+
+// CreatedNumber returns the number of the entity that a request creates. It is the same for a
+// retry.
+func (s Secret) CreatedNumber(t Tenant, user, device, requestID string) uint64 {
+	return s.number("created", t, user, device, requestID)
+}
+
+// HashedName returns the keyed hash that stands for an address or the like in rows, and names its entity.
+// The plus keeps it apart from all usernames.
+func (s Secret) HashedName(t Tenant, purpose string, parts ...string) string {
+	const bytes = 16 // So many that no two have the same.
+	return "+" + hex.EncodeToString(s.mac(purpose, t, parts...)[:bytes])
+}
+
+// HashPhone is Sealed for a phone number.
+func (s Secret) HashPhone(t Tenant, digits uint64) string {
+	return s.HashedName(t, "phone number", strconv.FormatUint(digits, 10))
+}
+
+func (s Secret) number(purpose string, t Tenant, parts ...string) uint64 {
+	return fold(s.mac(purpose, t, parts...))
+}
+
+func (s Secret) mac(purpose string, t Tenant, parts ...string) []byte {
+	mac := hmac.New(sha256.New, s[:])
+	_, _ = mac.Write(hashInput(purpose, t, parts)) // A hash never fails.
+	return mac.Sum(nil)
+}
 
 // PushKey returns the key with which a tenant signs its requests to services of Web Push (VAPID, RFC 8292). Subscriptions
 // work only with the key for which they were made, so it comes from the secret of the store that has them.

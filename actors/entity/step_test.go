@@ -3,6 +3,7 @@ package entity_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -364,5 +365,16 @@ func TestEmit_EventAndSignalTypesAreDistinct(t *testing.T) {
 		if out := w.step(w.call(ann, &DoRequest{CounterId: 1, RequestId: id})); out.Panic == "" {
 			t.Errorf("%s: %s", id, spell(out))
 		}
+	}
+}
+
+func TestEmit_LastEventAndSignalNameRecipients(t *testing.T) {
+	w := newFixture(t)
+	out := w.do(Last("goodbye"), Say("he is gone"), Whisper("psst"))
+	if out.Events[0].LastFor != ann.Number || out.Events[1].LastFor != 0 {
+		t.Errorf("leaving = %d and %d, want ann and nobody", out.Events[0].LastFor, out.Events[1].LastFor)
+	}
+	if to := out.Signals[0].Audience; to.Subscribers || !slices.Equal(to.Users, []uint64{ann.Number}) {
+		t.Errorf("the signal is for %v, want ann, once", to)
 	}
 }

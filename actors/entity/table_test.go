@@ -1,6 +1,8 @@
 package entity_test
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -94,5 +96,70 @@ func TestPaging_ContinuesAfterCursor(t *testing.T) {
 		if from != c.from || items != c.items || (refused == nil) != c.ok {
 			t.Errorf("cursor %q, limit %d: from %d, %d items, %v", c.cursor, c.limit, from, items, refused)
 		}
+	}
+}
+
+func TestTable_RevisionVisibleOnlyToQueries(t *testing.T) {
+	w := newFixture(t)
+	w.must(MarkRow("a"))
+	first := w.revision
+	w.must(MarkRow("b"))
+	look := w.ask(&LookRequest{Acts: []*Act{Recall("a"), Recall("b")}})
+	wantNumbers(t, "stamps", look.Numbers, first, w.revision)
+	for _, cold := range []bool{false, true} {
+		if cold {
+			w.restart()
+		}
+		wantNumbers(t, "what a command sees", w.must(Recall("a"), MarkRow("a"), Recall("a")), 0, 0)
+	}
+	wantNumbers(t, "the stamp after another write", w.ask(&LookRequest{Acts: []*Act{Recall("a")}}).Numbers, w.revision)
+}
+
+// TestRangeDelete_MatchesMapModel runs random programs of writes and range
+// deletes, some of them not durable when the next one runs, and compares what
+// they see with a map.
+func TestRangeDelete_MatchesMapModel(t *testing.T) {
+	for seed := range uint64(200) {
+		rng := rand.New(rand.NewPCG(seed, 1))
+		w := newFixture(t)
+		w.held = true
+		want := map[string]int64{}
+		for range 40 {
+			var acts []*Act
+			for range 1 + rng.IntN(4) {
+				key := fmt.Sprintf("%c%d", 'a'+rng.IntN(3), rng.IntN(4))
+				switch rng.IntN(5) {
+				case 0:
+					acts = append(acts, Cut(key[:1]))
+					for k := range want {
+						if k[:1] == key[:1] {
+							delete(want, k)
+						}
+					}
+				case 1:
+					acts = append(acts, Drop(key))
+					delete(want, key)
+				default:
+					acts = append(acts, Add(key))
+					want[key]++
+				}
+			}
+			sum := int64(0)
+			for _, n := range want {
+				sum += n
+			}
+			out := w.do(append(acts, Sum())...)
+			numbers := out.Reply.(*DoResponse).Numbers
+			if got := int64(numbers[len(numbers)-1]); got != sum {
+				t.Fatalf("seed %d: the sum is %d, want %d", seed, got, sum)
+			}
+			switch rng.IntN(6) {
+			case 0:
+				w.settle()
+			case 1:
+				w.restart()
+			}
+		}
+		w.settle()
 	}
 }

@@ -1,6 +1,7 @@
 package entity
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"time"
@@ -244,4 +245,124 @@ func (r *Registry) tellOf(k Key, row *pb.Outbox) *Tell {
 		}
 	}
 	return t
+}
+
+// A DeadLetter is what an operator may see of a dead letter, or of a command with an unknown
+// method: everything except its request and its caller.
+type DeadLetter struct {
+	From, To Ref
+	Number   uint64 // of the tell
+	Method   string
+	Reason   string
+	Sent     time.Time
+	ParkedAt time.Time // zero: it is no dead letter, but has an unknown method
+}
+
+// ReadDeadLetters calls yield with every dead letter of a shard, by sender, receiver
+// and number.
+func ReadDeadLetters(rows Reader, shard uint16, yield func(DeadLetter) bool) error {
+	prefix := systemPrefix(shard, deadLetters.num)
+	var bad error
+	err := rows.Scan(prefix, prefixEnd(prefix), false, func(key, val []byte) bool {
+		row := &pb.DeadLetter{}
+		if bad = row.UnmarshalVT(val); bad != nil {
+			return false
+		}
+		k, _ := pb.DeadLetterKey{}.TakeFrom(key[len(prefix):])
+		return yield(DeadLetter{
+			From: refOf(k.From), To: refOf(k.To), Number: k.Number,
+			Method: row.Tell.GetMethod(), Reason: row.Reason,
+			Sent: time.UnixMilli(row.Tell.GetAt()), ParkedAt: time.UnixMilli(row.ParkedAt),
+		})
+	})
+	if bad != nil {
+		err = bad
+	}
+	return err
+}
+
+// Delete returns the write that deletes a dead letter.
+func (p DeadLetter) Delete() Write {
+	key := pb.DeadLetterKey{From: p.From.key(), To: p.To.key(), Number: p.Number}
+	return Write{Key: key.AppendTo(systemPrefix(p.From.Shard(), deadLetters.num))}
+}
+
+// ReadUnknown calls yield with every tell and timer of a shard whose method this server
+// does not know, until it returns false.
+func (r *Registry) ReadUnknown(rows Reader, shard uint16, yield func(DeadLetter) bool) error {
+	const reason = "this server does not know the method"
+	more := true
+	err := r.Outbox(rows, shard, func(t *Tell) bool {
+		if t.Unknown {
+			more = yield(DeadLetter{From: t.From, To: t.Call.To, Number: t.Number, Method: t.Method(), Reason: reason, Sent: t.At})
+		}
+		return more
+	})
+	if err != nil || !more {
+		return err
+	}
+	return TimersAfter(rows, shard, nil, func(d DueTimer) bool {
+		return r.HasTimerMethod(&d) || yield(DeadLetter{From: d.Ref, To: d.Ref, Method: d.Method(), Reason: reason, Sent: time.UnixMilli(d.At)})
+	})
+}
+
+// HasTimerMethod reports whether this server has the method of a timer.
+func (r *Registry) HasTimerMethod(d *DueTimer) bool {
+	method := d.Method()
+	return method == "" || r.byName[method] != nil
+}
+
+// A InboxScan finds all notes that a tell was received, a few at a time. They are rows of their receivers, so it has to look
+// at each entity. The zero InboxScan is at the beginning.
+type InboxScan struct {
+	First uint16 // the shard with which it begins
+	Done  bool
+
+	shards uint16 // that were searched
+	place  []byte // in the next one; nil: its beginning
+}
+
+// Next goes on for a number of seeks, and yields what DeleteInboxRow needs for each note. After an error it goes on with
+// the next shard.
+func (s *InboxScan) Next(rows Reader, seeks int, yield func(*Tell)) (err error) {
+	for ; seeks > 0 && !s.Done && err == nil; seeks-- {
+		shard := binary.BigEndian.AppendUint16(nil, (s.First+s.shards)%Shards)
+		lower := s.place
+		if lower == nil {
+			lower = binary.BigEndian.AppendUint32(bytes.Clone(shard), 1) // The rows of the shard itself have tenant 0.
+		}
+		s.place = nil
+		err = rows.Scan(lower, prefixEnd(shard), false, func(key, val []byte) bool {
+			s.place = visitInboxRow(key, val, yield)
+			return false
+		})
+		if s.place == nil {
+			s.shards++
+			s.Done = s.shards == Shards
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("search the notes of tells: %w", err)
+	}
+	return nil
+}
+
+// visitInboxRow yields a row if it is a note, and returns the first key after it that can be one. Damaged notes are for kith verify.
+func visitInboxRow(key, val []byte, yield func(*Tell)) (next []byte) {
+	to := RefOfKey(key)
+	notes := tableKey(refKey(nil, to), inbox.num)
+	switch {
+	case len(key) < entityPrefixBytes:
+		return append(bytes.Clone(key), 0)
+	case bytes.Compare(key, notes) < 0:
+		return notes
+	case !bytes.HasPrefix(key, notes):
+		return prefixEnd(refKey(nil, to))
+	}
+	var row pb.Heard
+	if rest := Key(key[len(notes):]); checkKey(tableOf(row.ProtoReflect().Descriptor()), rest) == nil && row.UnmarshalVT(val) == nil {
+		k, _ := pb.HeardKey{}.TakeFrom(rest)
+		yield(&Tell{From: refOf(k.From), Number: row.Number, Replayed: k.Again != "", Call: Call{To: to, Caller: Caller{Tenant: to.Tenant}}})
+	}
+	return append(bytes.Clone(key), 0)
 }

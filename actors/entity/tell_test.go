@@ -298,3 +298,21 @@ func TestTell_ReportsDamagedOutbox(t *testing.T) {
 		t.Error("a damaged row of the outbox was passed over")
 	}
 }
+
+func TestTell_ContinueRunsInNewStep(t *testing.T) {
+	w := newFixture(t)
+	w.must(Add("a"), GoOn(Add("a"), GoOn(Add("a"))))
+	for len(w.pending) > 0 {
+		tell := w.pending[0]
+		w.pending = w.pending[1:]
+		w.receive(tell)
+		if again := w.receive(tell); !again.Duplicate {
+			t.Errorf("it was heard twice: %s", spell(again))
+		}
+		w.done(tell)
+	}
+	wantNumbers(t, "a", w.must(Get("a")), 3)
+	if out := w.do(To(1, Add("a"))); out.Panic == "" {
+		t.Error("a Tell to itself is not refused: that is a Continue")
+	}
+}

@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"kith/actors/pb"
 	"kith/actors/policy"
@@ -100,17 +98,6 @@ type verifier struct {
 	names *View // of the entity; remembers the names of its members; nil: not needed yet
 }
 
-// tablesOf returns the type of the rows of every table, by number.
-func tablesOf(types *protoregistry.Types) map[uint32]protoreflect.MessageType {
-	tables := map[uint32]protoreflect.MessageType{}
-	for _, d := range findMessages(types, func(d protoreflect.MessageDescriptor) bool { return tableOf(d) != nil }) {
-		if t, err := types.FindMessageByName(d.FullName()); err == nil {
-			tables[tableOf(d).Number] = t
-		}
-	}
-	return tables
-}
-
 func (w *verifier) problem(format string, args ...any) {
 	w.stats.Problems++
 	w.report(Problem{w.ref, fmt.Sprintf(format, args...)})
@@ -136,39 +123,6 @@ func (w *verifier) readNode() error {
 	return nil
 }
 
-// systemPrefixBytes is the position of the table's number in the key of a row that belongs to a shard
-// or to the node. It comes after the shard, and the tenant and the kind, which are 0.
-const systemPrefixBytes = 7
-
-// entityPrefixBytes is that position in the key of a row of an entity, after refKey.
-const entityPrefixBytes = 15
-
-// tableAt returns the position of the table's number in a key.
-func tableAt(key []byte) int {
-	if len(key) > systemPrefixBytes && binary.BigEndian.Uint32(key[2:]) == 0 && key[6] == 0 {
-		return systemPrefixBytes
-	}
-	return entityPrefixBytes
-}
-
-// Tables returns the names of all tables.
-func (r *Registry) Tables() (names []string) {
-	for _, number := range slices.Sorted(maps.Keys(r.tables)) {
-		names = append(names, string(r.tables[number].Descriptor().Name()))
-	}
-	return names
-}
-
-// TableOf returns the name of the table of a key, or an error if the key is invalid.
-func (r *Registry) TableOf(key []byte) (string, error) {
-	number, rest, _ := splitTable(key, tableAt(key))
-	t, known := r.tables[number]
-	if !known {
-		return "", fmt.Errorf("the key %x belongs to no table", key)
-	}
-	return string(t.Descriptor().Name()), checkKey(tableOf(t.Descriptor()), rest)
-}
-
 // row verifies one row.
 func (w *verifier) row(key, val []byte) {
 	w.stats.Rows++
@@ -187,32 +141,6 @@ func (w *verifier) row(key, val []byte) {
 	}
 	w.enter(RefOfKey(key), shard)
 	w.checkEntityRow(table, rest, val)
-}
-
-// RefOfKey returns the entity of a key, or zero if it belongs to none.
-func RefOfKey(key []byte) Ref {
-	if len(key) < entityPrefixBytes {
-		return Ref{}
-	}
-	return Ref{
-		Tenant: Tenant(binary.BigEndian.Uint32(key[2:])),
-		Kind:   pb.Kind(key[6]),
-		ID:     binary.BigEndian.Uint64(key[7:]),
-	}
-}
-
-// splitTable reads the table's number at a position of a key, and returns the rest.
-func splitTable(key []byte, at int) (table uint32, rest Key, ok bool) {
-	switch {
-	case len(key) <= at:
-		return 0, nil, false
-	case key[at] < 0x80:
-		return uint32(key[at]), key[at+1:], true
-	case len(key) <= at+1:
-		return 0, nil, false
-	default:
-		return uint32(key[at]&0x7F)<<8 | uint32(key[at+1]), key[at+2:], true
-	}
 }
 
 // enter is called for each row, and begins a new entity if the row belongs to another one.
@@ -479,4 +407,60 @@ func (r *Registry) OrphanedRows(rows Reader, except ...string) (found []Problem,
 		return true
 	})
 	return found, err
+}
+
+// checkErased reports a row about a person who was erased, if its table says that it must be deleted
+// then. Rows that are only kept for a time may be where nothing leads to them: they go by themselves.
+func (w *verifier) checkErased(d protoreflect.MessageDescriptor, key Key, row proto.Message) {
+	t := tableOf(d)
+	if t.Erase != pb.Erase_DELETE || t.Life == pb.Table_FOR_A_TIME || w.ref == (Ref{}) || w.ref.Kind == pb.Kind_USER {
+		return // What people know about others is theirs.
+	}
+	for _, p := range t.Key {
+		switch n := partBytes(p, key); p {
+		case pb.Table_USER:
+			user, _ := key.TakeU64()
+			w.checkErasedUser(d, Ref{w.ref.Tenant, pb.Kind_USER, user})
+			return
+		case pb.Table_MEMBER:
+			if w.names == nil {
+				w.names = w.view(w.ref)
+			}
+			if member, _ := key.TakeU32(); member != 0 && w.names.authorName(member) == "" && !w.hasPendingTells(w.ref) {
+				w.problem("a row of the table %s is about member %d, who was erased", d.Name(), member)
+			}
+			return
+		default:
+			key = key[n:]
+		}
+	}
+	if f, in := fieldIn(row.ProtoReflect(), t.Person); f != nil && f.Kind() == protoreflect.StringKind && in.Get(f).String() != "" {
+		w.checkErasedUser(d, User(w.ref.Tenant, in.Get(f).String()))
+	}
+}
+
+// checkErasedUser reports a row about a user, if they were erased.
+func (w *verifier) checkErasedUser(d protoreflect.MessageDescriptor, user Ref) {
+	erased, known := w.erased[user]
+	if gone := w.reg.kinds[pb.Kind_USER].CheckErased; !known && gone != nil {
+		erased = gone(w.view(user), nil) != nil
+		w.erased[user] = erased
+	}
+	if erased && !w.hasPendingTells(user) && !w.hasPendingTells(w.ref) {
+		w.problem("a row of the table %s is about user %d, who was erased", d.Name(), user.ID)
+	}
+}
+
+// hasPendingTells reports whether an entity has sent tells that have not arrived. Then it may not know yet that
+// somebody was erased, or may not have told others.
+func (w *verifier) hasPendingTells(ref Ref) (sends bool) {
+	prefix := append(systemPrefix(ref.Shard(), outbox.num), Key(nil).Entity(ref.key())...)
+	err := w.rows.Scan(prefix, prefixEnd(prefix), false, func([]byte, []byte) bool {
+		sends = true
+		return false
+	})
+	if err != nil {
+		w.err = err
+	}
+	return sends
 }

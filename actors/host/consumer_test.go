@@ -3,6 +3,7 @@ package host
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -445,4 +446,133 @@ func TestConsumer_NotWokenByUnrelatedEvents(t *testing.T) {
 	n.submit("b", 1, Say("milk"))
 	n.settle()
 	o.want(t, "its own", "1/2")
+}
+
+// newConcurrentConsumer is a node with a follower that begins with the first note, and has its events together.
+func newConcurrentConsumer(t *testing.T) (*node, *fakeConsumer) {
+	t.Helper()
+	o := &fakeConsumer{}
+	return newNode(t, func(c *Config) { c.Consumers = map[string]Consumer{"courier": o} }), o
+}
+
+func TestConsumer_IdleUntilStartEvent(t *testing.T) {
+	n, o := newConcurrentConsumer(t)
+	n.submit("a", 1, Say("early"))
+	n.settle()
+	n.wantJournal("before the note", 0)
+	n.submit("a", 1, Note(1))
+	n.settle()
+	n.start()
+	n.submit("a", 1, Say("late"))
+	n.settle()
+	o.want(t, "after the note and a restart", "1/3")
+}
+
+func TestConsumer_ConcurrentEventsStayInJournal(t *testing.T) {
+	n, o := newConcurrentConsumer(t)
+	n.submit("a", 1, Say("early"), Note(1), Say("milk"), Say("bread"), Say("salt"))
+	n.settle()
+	o.want(t, "without waiting for each other", "1/3", "1/4", "1/5")
+	o.finish(nil)
+	o.finish(errBusy)
+	o.finish(nil)
+	n.pass(2 * handleTimeout)
+	n.Tick()
+	n.settle()
+	o.want(t, "the one that has failed", "1/4")
+	n.wantRows("while it takes its time", 0, 0, 0)
+
+	o.open = nil
+	n.start()
+	n.Tick()
+	n.settle()
+	o.want(t, "after a crash", "1/3", "1/4", "1/5")
+	for range 3 {
+		o.finish(nil)
+	}
+	n.Tick()
+	n.settle()
+	n.wantJournal("when all are done", 0)
+}
+
+// A backfillConsumer handles events in any order that a Follower allows, and checks theirs.
+type backfillConsumer struct {
+	*fakeConsumer
+	t    *testing.T
+	last map[entity.Ref]uint64 // the newest event of each log that it has handled
+	most int                   // events that were being handled at once
+}
+
+func (r *backfillConsumer) Handle(e entity.JournalEntry, done func(error)) {
+	if e.Seq > r.last[e.Ref]+1 {
+		r.t.Fatalf("event %d of %s came after %d", e.Seq, e.Ref, r.last[e.Ref])
+	}
+	r.fakeConsumer.Handle(e, func(err error) {
+		r.last[e.Ref] = max(r.last[e.Ref], e.Seq)
+		done(err)
+	})
+	r.most = max(r.most, len(r.open))
+}
+
+// A new follower that wants the past finds thousands of logs, while more is said, and while the power
+// goes again and again.
+func TestConsumer_BackfillsWhileHandlingNewEvents(t *testing.T) {
+	const logs, long = 2000, 7
+	n := newNode(t)
+	rng := rand.New(rand.NewPCG(1, 2))
+	say := func(counter uint64, times int) {
+		var acts []*Act
+		for range times {
+			acts = append(acts, Say("x"))
+		}
+		n.submit("a", counter, acts...)
+	}
+	for i := range uint64(logs) {
+		say(i+1, 1+rng.IntN(4))
+	}
+	say(long, 5*maxBackfillEvents) // One log does not fit into the memory.
+	n.settle()
+	r := &backfillConsumer{fakeConsumer: &fakeConsumer{}, t: t, last: map[entity.Ref]uint64{}}
+	n.config.Consumers = map[string]Consumer{"historian": r}
+	n.start()
+	for i := 0; i < 3000 || len(r.open) > 0; i++ {
+		if i%500 == 499 && i < 2000 {
+			r.open, r.asked = nil, nil
+			n.start()
+		}
+		if i < 2000 {
+			say(1+rng.Uint64N(2*logs), 1)
+		}
+		for range min(len(r.open), 1+rng.IntN(8)) {
+			at := rng.IntN(len(r.open))
+			r.open[0], r.open[at] = r.open[at], r.open[0]
+			r.finish(nil)
+		}
+		if i%10 == 0 {
+			n.Tick()
+		}
+		n.pass(backfillPause)
+		n.settle()
+	}
+	for i := range uint64(2 * logs) {
+		ref := entity.Conversation(n.tenant("acme"), i+1)
+		if got, want := r.last[ref], n.look(i+1).Reply.(*LookResponse).Head; got != want {
+			t.Errorf("%s: the last event that came is %d, want %d", ref, got, want)
+		}
+	}
+	if r.most > maxBackfillEvents+maxBackfillEvents/2 {
+		t.Errorf("%d events of the past were in memory", r.most)
+	}
+	if f := n.consumers.byName["historian"]; f.progress.Load().Read != nil {
+		t.Error("it still reads the logs")
+	}
+	n.Tick()
+	n.settle()
+	n.wantJournal("in the end", 0)
+	n.wantRows("in the end", 0, 0, 0)
+	r.asked = nil
+	n.start()
+	n.Tick()
+	n.settle()
+	r.want(t, "after another start")
 }

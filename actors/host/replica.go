@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"runtime/debug"
 	"slices"
 	"sync/atomic"
 
@@ -163,4 +164,62 @@ func (r *Replica) closeView(view entity.Snapshot) {
 	if err := view.Close(); err != nil {
 		r.Fatal(err)
 	}
+}
+
+// Results and events are passed to callbacks once they are durable. If a callback panics,
+// the others are still called. Only a Host recovers such panics; in a Core that a test
+// runs, the test sees them.
+
+// result calls done with the result of a call.
+func (r *Replica) result(done func(entity.Result), result entity.Result) {
+	defer r.recoverCallback()
+	done(result)
+}
+
+// reply runs a question from the pool, or refuses it.
+func (r *Replica) reply(answer func(refusal *entity.Error), refusal *entity.Error) {
+	defer r.inFlight.Add(-1)
+	defer r.recoverCallback()
+	answer(refusal)
+}
+
+// publish passes an event or a signal to the listener.
+func (r *Replica) publish(e *entity.Event) {
+	defer r.recoverCallback()
+	r.Listener.Published(e)
+}
+
+// flush tells the listener that a group is complete.
+func (r *Replica) flush() {
+	defer r.recoverCallback()
+	r.Listener.Released()
+}
+
+// recoverCallback recovers a panic of the function that defers it. The value may contain the text
+// of a message, so only its type is logged.
+func (r *Replica) recoverCallback() {
+	if !r.recoversPanics {
+		return
+	}
+	if p := recover(); p != nil {
+		r.metrics.panics.Inc()
+		r.Log.Error("a callback panicked", "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
+	}
+}
+
+// lastWrites has, for each entity, a commit after which nothing of the entity was written.
+// Entities whose numbers have the same remainder share a slot, so the answer may be too
+// high, but never too low. It takes half a megabyte for any number of entities.
+type lastWrites struct {
+	before uint64 // the last commit before the node started
+	at     [1 << 16]atomic.Uint64
+}
+
+// record is called before the commit is visible to anybody.
+func (w *lastWrites) record(entityID, revision uint64) {
+	w.at[entityID%uint64(len(w.at))].Store(revision)
+}
+
+func (w *lastWrites) last(ref entity.Ref) uint64 {
+	return max(w.before, w.at[ref.ID%uint64(len(w.at))].Load())
 }
