@@ -81,7 +81,7 @@ func (s *site) chapters() []chapter {
 	return []chapter{
 		{"Building an app", []page{
 			guide("guide", "From an empty folder to a chat on a phone."),
-			guide("community", "A tribe with posts, comments, likes and a gathering, in a small program."),
+			guide("community", "A tribe with posts, comments, likes and a meetup, in a small program."),
 			guide("calls", "WebSocket and HTTP, retries, codes, and types for TypeScript."),
 			guide("sync", "How a client misses nothing, however long it was away."),
 			guide("client", "What goes over the socket, for those without an SDK."),
@@ -92,7 +92,7 @@ func (s *site) chapters() []chapter {
 			guide("accounts", "Signing up and in, and what happens when a phone is stolen."),
 			guide("people", "Devices, ages, terms, consents, contacts, a copy of all data, and erasure."),
 			guide("files", "Pictures, voice, films and documents: uploading, sending and fetching them."),
-			guide("tribes", "Roles, posts, comments, gatherings, albums, the feed and public pages."),
+			guide("tribes", "Roles, posts, comments, meetups, albums, the feed and public pages."),
 			guide("rooms", "Many people at one moment, with nothing stored."),
 			guide("nearby", "People and places around, encounters, live locations, and what each lets others know."),
 			guide("push", "Notifications for browsers and phones: tokens, what a device receives, and providers."),

@@ -131,7 +131,7 @@ func TestReference_OmitsUnreachedSharedCode(t *testing.T) {
 	s := example("baba")
 	says(t, s, "/docs/Tribes.Create.md", "looks like this one", "`max_tribes_owned`", "`TribeFounded`", "!waveform", "!live location", "!max_caption_utf16", "!LiveEnded")
 	says(t, s, "/docs/Posts.List.md", "!are closed", "!cannot …")
-	says(t, s, "/docs/Gatherings.Create.md", "this time has passed", "`MessageSent`", "!AnswerAwaited", "!a poster")
+	says(t, s, "/docs/Meetups.Create.md", "this time has passed", "`MessageSent`", "!AnswerAwaited", "!a poster")
 	says(t, s, "/docs/Rooms.Say.md", "!AnswerEnded")
 	says(t, s, "/docs/Messages.Send.md", "`max_text_utf16`", "`AnswerAwaited`")
 }

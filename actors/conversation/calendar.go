@@ -15,10 +15,10 @@ const CalendarPath = "/calendar/"
 // CalendarSecretBytes is the length of the secret in the address of a calendar.
 const CalendarSecretBytes = 16
 
-// A CalendarAddress says whose calendar a program wants. The feature gatherings gives it out, and the gateway reads it.
+// A CalendarAddress says whose calendar a program wants. The feature meetups gives it out, and the gateway reads it.
 type CalendarAddress struct {
 	Owner  entity.Ref
-	Tribe  uint64 // 0: all of their own gatherings
+	Tribe  uint64 // 0: all of their own meetups
 	Secret [CalendarSecretBytes]byte
 }
 

@@ -26,14 +26,14 @@ const (
 	scanWindowSeqs = 4096
 )
 
-// The tables of posts. The features posts, reactions, comments and gatherings write them.
+// The tables of posts. The features posts, reactions, comments and meetups write them.
 var (
 	PostSettings   = entity.TableBy[pb.PostSettingsKey]()
 	Reactions      = entity.TableBy[pb.ReactionKey]()
 	ReactionCounts = entity.TableBy[pb.ReactionCountsKey]()
 	Commented      = entity.TableBy[pb.CommentedPostKey]()
-	Gatherings     = entity.TableBy[pb.GatheringKey]()
-	OpenGatherings = entity.TableBy[pb.OpenGatheringKey]()
+	Meetups        = entity.TableBy[pb.MeetupKey]()
+	OpenMeetups    = entity.TableBy[pb.OpenMeetupKey]()
 )
 
 // HasPosts reports whether the messages of a conversation are posts.
@@ -386,13 +386,13 @@ func Likes(v entity.Viewer, seq uint64, m *pb.Member) (likes uint32, liked bool)
 	return all.Emoji[i].Count, slices.Contains(own.GetEmoji(), Like)
 }
 
-// IsDateCancelled reports whether a date of a gathering was called off, lies after the end of its tribe, or is one that a clock which
+// IsDateCancelled reports whether a date of a meetup was called off, lies after the end of its tribe, or is one that a clock which
 // was far ahead has made the server forget.
-func IsDateCancelled(v entity.Viewer, d *pb.Gathering_Date) bool {
+func IsDateCancelled(v entity.Viewer, d *pb.Meetup_Date) bool {
 	if t, _ := Tribes.Get(v); t.GetEndsAt() != 0 && d.StartsAt >= t.EndsAt {
 		return true
 	}
-	return d.Cancelled || d.Stage == pb.Gathering_Date_FORGOTTEN && d.EndsAt > v.Now().UnixMilli()
+	return d.Cancelled || d.Stage == pb.Meetup_Date_FORGOTTEN && d.EndsAt > v.Now().UnixMilli()
 }
 
 // HidesViews reports whether the caller, who is a member, is left out of the counts of views. With one subscriber a count is a read

@@ -49,7 +49,7 @@ func describeRight(right pb.Right_Kind) string {
 		pb.Right_SEE_LOG:         "see the admin log",
 		pb.Right_CHANGE_SETTINGS: "change the settings",
 		pb.Right_MANAGE_ROLES:    "manage roles",
-		pb.Right_ORGANISE:        "announce gatherings here",
+		pb.Right_ORGANISE:        "announce meetups here",
 		pb.Right_ADD_TO_ALBUMS:   "add to albums here",
 	}[right]
 }

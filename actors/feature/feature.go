@@ -22,11 +22,11 @@ import (
 	"kith/actors/feature/feed"
 	"kith/actors/feature/files"
 	"kith/actors/feature/friends"
-	"kith/actors/feature/gatherings"
 	"kith/actors/feature/groups"
 	"kith/actors/feature/guardians"
 	"kith/actors/feature/live"
 	"kith/actors/feature/marks"
+	"kith/actors/feature/meetups"
 	"kith/actors/feature/messages"
 	"kith/actors/feature/modes"
 	"kith/actors/feature/nearby"
@@ -81,7 +81,7 @@ var All = []entity.Feature{
 	posts.Feature,
 	comments.Feature,
 	notices.Feature,
-	gatherings.Feature,
+	meetups.Feature,
 	albums.Feature,
 	browsing.Feature,
 	search.Feature,

@@ -387,7 +387,7 @@ type CreateAlbumRequest struct {
 	Title          string                 `protobuf:"bytes,3,opt,name=title,proto3" json:"title,omitempty"`     // Up to 100 characters.
 	Readers        *Readers               `protobuf:"bytes,4,opt,name=readers,proto3" json:"readers,omitempty"` // As in SendRequest.
 	Shared         bool                   `protobuf:"varint,5,opt,name=shared,proto3" json:"shared,omitempty"`  // All members who read it may add to it. Only in a tribe.
-	About          uint64                 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`    // Seq of the post that it belongs to, such as a gathering; 0: none.
+	About          uint64                 `protobuf:"varint,6,opt,name=about,proto3" json:"about,omitempty"`    // Seq of the post that it belongs to, such as a meetup; 0: none.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }

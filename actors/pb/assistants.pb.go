@@ -29,7 +29,7 @@ const (
 	Grant_MESSAGES          Grant_Scope = 2 // Chosen messages.
 	Grant_TAGS              Grant_Scope = 3 // Their interests.
 	Grant_AREA              Grant_Scope = 4 // Where they are, to a tenth of a degree.
-	Grant_RECOMMENDATIONS   Grant_Scope = 5 // The tribes and gatherings that are recommended to them.
+	Grant_RECOMMENDATIONS   Grant_Scope = 5 // The tribes and meetups that are recommended to them.
 )
 
 // Enum value maps for Grant_Scope.
@@ -86,7 +86,7 @@ const (
 	AnswerReceipt_FIELD_UNSPECIFIED AnswerReceipt_Field = 0
 	AnswerReceipt_QUESTION          AnswerReceipt_Field = 1
 	AnswerReceipt_TALK              AnswerReceipt_Field = 2 // Earlier questions and answers, and texts that were forwarded to the assistant.
-	AnswerReceipt_MESSAGES          AnswerReceipt_Field = 3 // The texts, links and times of the sources, the dates of gatherings, and the names of their conversations.
+	AnswerReceipt_MESSAGES          AnswerReceipt_Field = 3 // The texts, links and times of the sources, the dates of meetups, and the names of their conversations.
 	AnswerReceipt_NAMES             AnswerReceipt_Field = 4 // First names of those who wrote the sources or are mentioned in them.
 	AnswerReceipt_TAGS              AnswerReceipt_Field = 5
 	AnswerReceipt_AREA              AnswerReceipt_Field = 6
@@ -3154,7 +3154,7 @@ type Passage struct {
 	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
 	Thread        uint64                 `protobuf:"varint,6,opt,name=thread,proto3" json:"thread,omitempty"` // Of a comment, with the seq of its post.
 	Post          uint64                 `protobuf:"varint,7,opt,name=post,proto3" json:"post,omitempty"`
-	Dates         []*PassageDate         `protobuf:"bytes,8,rep,name=dates,proto3" json:"dates,omitempty"` // Of a gathering: the next ones, or else the last.
+	Dates         []*PassageDate         `protobuf:"bytes,8,rep,name=dates,proto3" json:"dates,omitempty"` // Of a meetup: the next ones, or else the last.
 	Zone          string                 `protobuf:"bytes,9,opt,name=zone,proto3" json:"zone,omitempty"`
 	Authors       []*QuotedAuthor        `protobuf:"bytes,10,rep,name=authors,proto3" json:"authors,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -28,7 +28,7 @@ const (
 	Highlight_MENTIONS_YOU       Highlight_Reason = 1
 	Highlight_REPLIES_TO_YOU     Highlight_Reason = 2
 	Highlight_PINNED             Highlight_Reason = 3 // During the stretch. The message may be older.
-	Highlight_GATHERING          Highlight_Reason = 4 // It announces one that is not over.
+	Highlight_MEETUP             Highlight_Reason = 4 // It announces one that is not over.
 	Highlight_POLL               Highlight_Reason = 5
 	Highlight_UNANSWERED         Highlight_Reason = 6 // A question to which nobody has replied.
 	Highlight_DISCUSSED          Highlight_Reason = 7 // It has several replies or comments.
@@ -45,7 +45,7 @@ var (
 		1:  "MENTIONS_YOU",
 		2:  "REPLIES_TO_YOU",
 		3:  "PINNED",
-		4:  "GATHERING",
+		4:  "MEETUP",
 		5:  "POLL",
 		6:  "UNANSWERED",
 		7:  "DISCUSSED",
@@ -59,7 +59,7 @@ var (
 		"MENTIONS_YOU":       1,
 		"REPLIES_TO_YOU":     2,
 		"PINNED":             3,
-		"GATHERING":          4,
+		"MEETUP":             4,
 		"POLL":               5,
 		"UNANSWERED":         6,
 		"DISCUSSED":          7,
@@ -488,19 +488,20 @@ const file_actors_feature_catchup_catchup_proto_rawDesc = "" +
 	"highlights\x18\x05 \x03(\v2\x12.kith.v1.HighlightR\n" +
 	"highlights\x12/\n" +
 	"\awriters\x18\x06 \x03(\v2\x15.kith.v1.MissedWriterR\awriters\x12\x16\n" +
-	"\x06topics\x18\a \x03(\tR\x06topics\"\xe2\x02\n" +
+	"\x06topics\x18\a \x03(\tR\x06topics\"\xdf\x02\n" +
 	"\tHighlight\x12$\n" +
 	"\x05quote\x18\x01 \x01(\v2\x0e.kith.v1.QuoteR\x05quote\x123\n" +
 	"\areasons\x18\x02 \x03(\x0e2\x19.kith.v1.Highlight.ReasonR\areasons\x12\x18\n" +
 	"\areplies\x18\x03 \x01(\rR\areplies\x12\x1c\n" +
-	"\treactions\x18\x04 \x01(\rR\treactions\"\xc1\x01\n" +
+	"\treactions\x18\x04 \x01(\rR\treactions\"\xbe\x01\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fMENTIONS_YOU\x10\x01\x12\x12\n" +
 	"\x0eREPLIES_TO_YOU\x10\x02\x12\n" +
 	"\n" +
-	"\x06PINNED\x10\x03\x12\r\n" +
-	"\tGATHERING\x10\x04\x12\b\n" +
+	"\x06PINNED\x10\x03\x12\n" +
+	"\n" +
+	"\x06MEETUP\x10\x04\x12\b\n" +
 	"\x04POLL\x10\x05\x12\x0e\n" +
 	"\n" +
 	"UNANSWERED\x10\x06\x12\r\n" +

@@ -206,7 +206,7 @@ const (
 	Right_CHANGE_SETTINGS Right_Kind = 18
 	Right_MANAGE_ROLES    Right_Kind = 19
 	// Every member has the following rights, unless they are withheld.
-	Right_ORGANISE      Right_Kind = 20 // Announce gatherings. It is of no use without SEND.
+	Right_ORGANISE      Right_Kind = 20 // Announce meetups. It is of no use without SEND.
 	Right_ADD_TO_ALBUMS Right_Kind = 21 // It is of no use without SEND_PICTURES or SEND_FILMS.
 )
 

@@ -27,7 +27,7 @@ const (
 	Discovered_KIND_UNSPECIFIED Discovered_Kind = 0
 	Discovered_TRIBE            Discovered_Kind = 1
 	Discovered_CHANNEL          Discovered_Kind = 2
-	Discovered_GATHERING        Discovered_Kind = 3
+	Discovered_MEETUP           Discovered_Kind = 3
 	Discovered_PAGE             Discovered_Kind = 4
 	Discovered_POST             Discovered_Kind = 5 // Posts are only recommended.
 )
@@ -38,7 +38,7 @@ var (
 		0: "KIND_UNSPECIFIED",
 		1: "TRIBE",
 		2: "CHANNEL",
-		3: "GATHERING",
+		3: "MEETUP",
 		4: "PAGE",
 		5: "POST",
 	}
@@ -46,7 +46,7 @@ var (
 		"KIND_UNSPECIFIED": 0,
 		"TRIBE":            1,
 		"CHANNEL":          2,
-		"GATHERING":        3,
+		"MEETUP":           3,
 		"PAGE":             4,
 		"POST":             5,
 	}
@@ -138,19 +138,19 @@ func (Recommended_Reason) EnumDescriptor() ([]byte, []int) {
 type Discovered struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Kind           Discovered_Kind        `protobuf:"varint,1,opt,name=kind,proto3,enum=kith.v1.Discovered_Kind" json:"kind,omitempty"`
-	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of a gathering or a post: that of its tribe. A page has none.
-	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                                            // Of a gathering: its title.
+	ConversationId uint64                 `protobuf:"varint,2,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of a meetup or a post: that of its tribe. A page has none.
+	Name           string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                                            // Of a meetup: its title.
 	Description    string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`                              // Of a tribe or a channel: its first 200 characters.
 	Tags           []string               `protobuf:"bytes,5,rep,name=tags,proto3" json:"tags,omitempty"`                                            // Of a tribe or a page.
 	Cover          *Image                 `protobuf:"bytes,6,opt,name=cover,proto3" json:"cover,omitempty"`                                          // Of a tribe, as in Tribes.Get.
-	Area           string                 `protobuf:"bytes,7,opt,name=area,proto3" json:"area,omitempty"`                                            // An H3 cell: the home of a tribe, the area of a gathering or else the home of its tribe, or the district of a page.
+	Area           string                 `protobuf:"bytes,7,opt,name=area,proto3" json:"area,omitempty"`                                            // An H3 cell: the home of a tribe, the area of a meetup or else the home of its tribe, or the district of a page.
 	Members        uint32                 `protobuf:"varint,8,opt,name=members,proto3" json:"members,omitempty"`                                     // Of a tribe or a channel.
 	JoinRule       JoinRule               `protobuf:"varint,9,opt,name=join_rule,json=joinRule,proto3,enum=kith.v1.JoinRule" json:"join_rule,omitempty"`
 	Joined         bool                   `protobuf:"varint,10,opt,name=joined,proto3" json:"joined,omitempty"` // The caller is in the conversation.
-	Seq            uint64                 `protobuf:"varint,11,opt,name=seq,proto3" json:"seq,omitempty"`       // Of a post, or of that of a gathering.
+	Seq            uint64                 `protobuf:"varint,11,opt,name=seq,proto3" json:"seq,omitempty"`       // Of a post, or of that of a meetup.
 	Post           *PostItem              `protobuf:"bytes,12,opt,name=post,proto3" json:"post,omitempty"`
-	Gathering      *GatheringItem         `protobuf:"bytes,13,opt,name=gathering,proto3" json:"gathering,omitempty"` // Its next date.
-	Person         *PersonItem            `protobuf:"bytes,14,opt,name=person,proto3" json:"person,omitempty"`       // Whose page it is.
+	Meetup         *MeetupItem            `protobuf:"bytes,13,opt,name=meetup,proto3" json:"meetup,omitempty"` // Its next date.
+	Person         *PersonItem            `protobuf:"bytes,14,opt,name=person,proto3" json:"person,omitempty"` // Whose page it is.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -269,9 +269,9 @@ func (x *Discovered) GetPost() *PostItem {
 	return nil
 }
 
-func (x *Discovered) GetGathering() *GatheringItem {
+func (x *Discovered) GetMeetup() *MeetupItem {
 	if x != nil {
-		return x.Gathering
+		return x.Meetup
 	}
 	return nil
 }
@@ -288,7 +288,7 @@ type DiscoverRequest struct {
 	// Each word must begin a word of the name, the tags or the description. Of a long description only about the first
 	// hundred words are found, and a single letter finds only itself.
 	Words string `protobuf:"bytes,1,opt,name=words,proto3" json:"words,omitempty"`
-	Tag   string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"` // A whole tag of a page or a tribe. The tribe's gatherings have it, too.
+	Tag   string `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"` // A whole tag of a page or a tribe. The tribe's meetups have it, too.
 	// An H3 cell of resolution 5, about 17 km across, in hexadecimal digits. It finds what is in it or in a cell next to it.
 	District      string          `protobuf:"bytes,3,opt,name=district,proto3" json:"district,omitempty"`
 	Kind          Discovered_Kind `protobuf:"varint,4,opt,name=kind,proto3,enum=kith.v1.Discovered_Kind" json:"kind,omitempty"` // Absent: all kinds.
@@ -583,7 +583,7 @@ func (x *Recommended) GetLike() string {
 type DismissRecommendedRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
-	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // Of a post or a gathering; 0: the tribe.
+	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"` // Of a post or a meetup; 0: the tribe.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -954,7 +954,7 @@ type LookOnShelfRequest struct {
 	Any           []*ShelfKeys           `protobuf:"bytes,2,rep,name=any,proto3" json:"any,omitempty"`      // An entry must have all keys of one of these.
 	After         uint64                 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"` // A place.
 	Limit         uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
-	ByTime        bool                   `protobuf:"varint,5,opt,name=by_time,json=byTime,proto3" json:"by_time,omitempty"` // The places are those of gatherings in the order of their next dates.
+	ByTime        bool                   `protobuf:"varint,5,opt,name=by_time,json=byTime,proto3" json:"by_time,omitempty"` // The places are those of meetups in the order of their next dates.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1128,7 +1128,7 @@ func (x *ShelfHit) GetWhat() *Findable {
 	return nil
 }
 
-// A Findable is the address of a conversation, of a gathering in it, or of a person's page.
+// A Findable is the address of a conversation, of a meetup in it, or of a person's page.
 type Findable struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
@@ -1378,7 +1378,7 @@ type ShelfKeys struct {
 	Keys          []uint64               `protobuf:"fixed64,1,rep,packed,name=keys,proto3" json:"keys,omitempty"` // Keyed hashes. The first stands for whoever answers for it. Empty: it is not to be found.
 	Shelf         uint32                 `protobuf:"varint,2,opt,name=shelf,proto3" json:"shelf,omitempty"`
 	Rank          uint32                 `protobuf:"varint,3,opt,name=rank,proto3" json:"rank,omitempty"`
-	Minute        uint32                 `protobuf:"varint,4,opt,name=minute,proto3" json:"minute,omitempty"` // Since 1970: when the next date of a gathering begins.
+	Minute        uint32                 `protobuf:"varint,4,opt,name=minute,proto3" json:"minute,omitempty"` // Since 1970: when the next date of a meetup begins.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1555,7 +1555,7 @@ func (x *ShowDiscoveredPageRequest) GetSought() *DiscoverRequest {
 
 type ReviewShelvedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`     // Seq of a gathering.
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`     // Seq of a meetup.
 	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // The last seq; 0: all.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1641,7 +1641,7 @@ func (*ReviewShelvedResponse) Descriptor() ([]byte, []int) {
 	return file_actors_feature_discovery_discovery_proto_rawDescGZIP(), []int{26}
 }
 
-// Shelved says what a shelf was last told of this conversation or page, or of a gathering here.
+// Shelved says what a shelf was last told of this conversation or page, or of a meetup here.
 type Shelved struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Shelf         uint32                 `protobuf:"varint,1,opt,name=shelf,proto3" json:"shelf,omitempty"` // From 1.
@@ -1934,7 +1934,7 @@ var File_actors_feature_discovery_discovery_proto protoreflect.FileDescriptor
 
 const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\n" +
-	"(actors/feature/discovery/discovery.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a*actors/feature/gatherings/gatherings.proto\x1a&actors/feature/messages/messages.proto\x1a\"actors/feature/people/people.proto\x1a actors/feature/posts/posts.proto\x1a\x17actors/pb/options.proto\"\xbe\x04\n" +
+	"(actors/feature/discovery/discovery.proto\x12\akith.v1\x1a&actors/conversation/conversation.proto\x1a$actors/feature/meetups/meetups.proto\x1a&actors/feature/messages/messages.proto\x1a\"actors/feature/people/people.proto\x1a actors/feature/posts/posts.proto\x1a\x17actors/pb/options.proto\"\xb2\x04\n" +
 	"\n" +
 	"Discovered\x12,\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x18.kith.v1.Discovered.KindR\x04kind\x12'\n" +
@@ -1949,14 +1949,15 @@ const file_actors_feature_discovery_discovery_proto_rawDesc = "" +
 	"\x06joined\x18\n" +
 	" \x01(\bR\x06joined\x12\x10\n" +
 	"\x03seq\x18\v \x01(\x04R\x03seq\x12%\n" +
-	"\x04post\x18\f \x01(\v2\x11.kith.v1.PostItemR\x04post\x124\n" +
-	"\tgathering\x18\r \x01(\v2\x16.kith.v1.GatheringItemR\tgathering\x12+\n" +
-	"\x06person\x18\x0e \x01(\v2\x13.kith.v1.PersonItemR\x06person\"W\n" +
+	"\x04post\x18\f \x01(\v2\x11.kith.v1.PostItemR\x04post\x12+\n" +
+	"\x06meetup\x18\r \x01(\v2\x13.kith.v1.MeetupItemR\x06meetup\x12+\n" +
+	"\x06person\x18\x0e \x01(\v2\x13.kith.v1.PersonItemR\x06person\"T\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05TRIBE\x10\x01\x12\v\n" +
-	"\aCHANNEL\x10\x02\x12\r\n" +
-	"\tGATHERING\x10\x03\x12\b\n" +
+	"\aCHANNEL\x10\x02\x12\n" +
+	"\n" +
+	"\x06MEETUP\x10\x03\x12\b\n" +
 	"\x04PAGE\x10\x04\x12\b\n" +
 	"\x04POST\x10\x05\"\xb1\x01\n" +
 	"\x0fDiscoverRequest\x12\x14\n" +
@@ -2134,7 +2135,7 @@ var file_actors_feature_discovery_discovery_proto_goTypes = []any{
 	(*Image)(nil),                      // 34: kith.v1.Image
 	(JoinRule)(0),                      // 35: kith.v1.JoinRule
 	(*PostItem)(nil),                   // 36: kith.v1.PostItem
-	(*GatheringItem)(nil),              // 37: kith.v1.GatheringItem
+	(*MeetupItem)(nil),                 // 37: kith.v1.MeetupItem
 	(*PersonItem)(nil),                 // 38: kith.v1.PersonItem
 }
 var file_actors_feature_discovery_discovery_proto_depIdxs = []int32{
@@ -2142,7 +2143,7 @@ var file_actors_feature_discovery_discovery_proto_depIdxs = []int32{
 	34, // 1: kith.v1.Discovered.cover:type_name -> kith.v1.Image
 	35, // 2: kith.v1.Discovered.join_rule:type_name -> kith.v1.JoinRule
 	36, // 3: kith.v1.Discovered.post:type_name -> kith.v1.PostItem
-	37, // 4: kith.v1.Discovered.gathering:type_name -> kith.v1.GatheringItem
+	37, // 4: kith.v1.Discovered.meetup:type_name -> kith.v1.MeetupItem
 	38, // 5: kith.v1.Discovered.person:type_name -> kith.v1.PersonItem
 	0,  // 6: kith.v1.DiscoverRequest.kind:type_name -> kith.v1.Discovered.Kind
 	2,  // 7: kith.v1.DiscoverResponse.found:type_name -> kith.v1.Discovered
@@ -2199,7 +2200,7 @@ func file_actors_feature_discovery_discovery_proto_init() {
 		return
 	}
 	file_actors_conversation_conversation_proto_init()
-	file_actors_feature_gatherings_gatherings_proto_init()
+	file_actors_feature_meetups_meetups_proto_init()
 	file_actors_feature_messages_messages_proto_init()
 	file_actors_feature_people_people_proto_init()
 	file_actors_feature_posts_posts_proto_init()

@@ -2,7 +2,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: actors/feature/gatherings/gatherings.proto
+// source: actors/feature/meetups/meetups.proto
 
 package pb
 
@@ -60,11 +60,11 @@ func (x Repetition_Every) String() string {
 }
 
 func (Repetition_Every) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_gatherings_gatherings_proto_enumTypes[0].Descriptor()
+	return file_actors_feature_meetups_meetups_proto_enumTypes[0].Descriptor()
 }
 
 func (Repetition_Every) Type() protoreflect.EnumType {
-	return &file_actors_feature_gatherings_gatherings_proto_enumTypes[0]
+	return &file_actors_feature_meetups_meetups_proto_enumTypes[0]
 }
 
 func (x Repetition_Every) Number() protoreflect.EnumNumber {
@@ -73,7 +73,7 @@ func (x Repetition_Every) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Repetition_Every.Descriptor instead.
 func (Repetition_Every) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{0, 0}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{0, 0}
 }
 
 type Attendance_State int32
@@ -118,11 +118,11 @@ func (x Attendance_State) String() string {
 }
 
 func (Attendance_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_gatherings_gatherings_proto_enumTypes[1].Descriptor()
+	return file_actors_feature_meetups_meetups_proto_enumTypes[1].Descriptor()
 }
 
 func (Attendance_State) Type() protoreflect.EnumType {
-	return &file_actors_feature_gatherings_gatherings_proto_enumTypes[1]
+	return &file_actors_feature_meetups_meetups_proto_enumTypes[1]
 }
 
 func (x Attendance_State) Number() protoreflect.EnumNumber {
@@ -131,30 +131,30 @@ func (x Attendance_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Attendance_State.Descriptor instead.
 func (Attendance_State) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{1, 0}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{1, 0}
 }
 
 // A Stage is what was last done for a date.
-type Gathering_Date_Stage int32
+type Meetup_Date_Stage int32
 
 const (
-	Gathering_Date_STAGE_UNSPECIFIED Gathering_Date_Stage = 0
-	Gathering_Date_DAY_BEFORE        Gathering_Date_Stage = 1
-	Gathering_Date_HOUR_BEFORE       Gathering_Date_Stage = 2
-	Gathering_Date_OVER              Gathering_Date_Stage = 3
-	Gathering_Date_FORGOTTEN         Gathering_Date_Stage = 4 // Its answers are deleted.
+	Meetup_Date_STAGE_UNSPECIFIED Meetup_Date_Stage = 0
+	Meetup_Date_DAY_BEFORE        Meetup_Date_Stage = 1
+	Meetup_Date_HOUR_BEFORE       Meetup_Date_Stage = 2
+	Meetup_Date_OVER              Meetup_Date_Stage = 3
+	Meetup_Date_FORGOTTEN         Meetup_Date_Stage = 4 // Its answers are deleted.
 )
 
-// Enum value maps for Gathering_Date_Stage.
+// Enum value maps for Meetup_Date_Stage.
 var (
-	Gathering_Date_Stage_name = map[int32]string{
+	Meetup_Date_Stage_name = map[int32]string{
 		0: "STAGE_UNSPECIFIED",
 		1: "DAY_BEFORE",
 		2: "HOUR_BEFORE",
 		3: "OVER",
 		4: "FORGOTTEN",
 	}
-	Gathering_Date_Stage_value = map[string]int32{
+	Meetup_Date_Stage_value = map[string]int32{
 		"STAGE_UNSPECIFIED": 0,
 		"DAY_BEFORE":        1,
 		"HOUR_BEFORE":       2,
@@ -163,34 +163,34 @@ var (
 	}
 )
 
-func (x Gathering_Date_Stage) Enum() *Gathering_Date_Stage {
-	p := new(Gathering_Date_Stage)
+func (x Meetup_Date_Stage) Enum() *Meetup_Date_Stage {
+	p := new(Meetup_Date_Stage)
 	*p = x
 	return p
 }
 
-func (x Gathering_Date_Stage) String() string {
+func (x Meetup_Date_Stage) String() string {
 	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
 }
 
-func (Gathering_Date_Stage) Descriptor() protoreflect.EnumDescriptor {
-	return file_actors_feature_gatherings_gatherings_proto_enumTypes[2].Descriptor()
+func (Meetup_Date_Stage) Descriptor() protoreflect.EnumDescriptor {
+	return file_actors_feature_meetups_meetups_proto_enumTypes[2].Descriptor()
 }
 
-func (Gathering_Date_Stage) Type() protoreflect.EnumType {
-	return &file_actors_feature_gatherings_gatherings_proto_enumTypes[2]
+func (Meetup_Date_Stage) Type() protoreflect.EnumType {
+	return &file_actors_feature_meetups_meetups_proto_enumTypes[2]
 }
 
-func (x Gathering_Date_Stage) Number() protoreflect.EnumNumber {
+func (x Meetup_Date_Stage) Number() protoreflect.EnumNumber {
 	return protoreflect.EnumNumber(x)
 }
 
-// Deprecated: Use Gathering_Date_Stage.Descriptor instead.
-func (Gathering_Date_Stage) EnumDescriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{53, 0, 0}
+// Deprecated: Use Meetup_Date_Stage.Descriptor instead.
+func (Meetup_Date_Stage) EnumDescriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{53, 0, 0}
 }
 
-// Repetition says how a gathering repeats. Each date begins at the same time on the clocks of its zone, or as much later as these have just
+// Repetition says how a meetup repeats. Each date begins at the same time on the clocks of its zone, or as much later as these have just
 // been put forward, and lasts as long as the first. The last one must begin within 366 days of the first.
 type Repetition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -203,7 +203,7 @@ type Repetition struct {
 
 func (x *Repetition) Reset() {
 	*x = Repetition{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[0]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -215,7 +215,7 @@ func (x *Repetition) String() string {
 func (*Repetition) ProtoMessage() {}
 
 func (x *Repetition) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[0]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -228,7 +228,7 @@ func (x *Repetition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repetition.ProtoReflect.Descriptor instead.
 func (*Repetition) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{0}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Repetition) GetEvery() Repetition_Every {
@@ -268,7 +268,7 @@ type Attendance struct {
 
 func (x *Attendance) Reset() {
 	*x = Attendance{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[1]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -280,7 +280,7 @@ func (x *Attendance) String() string {
 func (*Attendance) ProtoMessage() {}
 
 func (x *Attendance) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[1]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -293,7 +293,7 @@ func (x *Attendance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attendance.ProtoReflect.Descriptor instead.
 func (*Attendance) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{1}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *Attendance) GetState() Attendance_State {
@@ -338,13 +338,13 @@ func (x *Attendance) GetArrived() bool {
 	return false
 }
 
-// A GatheringItem is one date of a gathering as one reader sees it.
-type GatheringItem struct {
+// A MeetupItem is one date of a meetup as one reader sees it.
+type MeetupItem struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`     // Of the post.
 	Date           uint32                 `protobuf:"varint,3,opt,name=date,proto3" json:"date,omitempty"`   // From 1.
-	Dates          uint32                 `protobuf:"varint,4,opt,name=dates,proto3" json:"dates,omitempty"` // How many the gathering has.
+	Dates          uint32                 `protobuf:"varint,4,opt,name=dates,proto3" json:"dates,omitempty"` // How many the meetup has.
 	Tribe          string                 `protobuf:"bytes,5,opt,name=tribe,proto3" json:"tribe,omitempty"`  // Its name.
 	By             string                 `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`        // User id of the organiser; empty: they were erased.
 	Title          string                 `protobuf:"bytes,7,opt,name=title,proto3" json:"title,omitempty"`
@@ -367,27 +367,27 @@ type GatheringItem struct {
 	Member         bool                   `protobuf:"varint,24,opt,name=member,proto3" json:"member,omitempty"`       // The caller is one. Otherwise they must join the tribe before they answer.
 	Organises      bool                   `protobuf:"varint,25,opt,name=organises,proto3" json:"organises,omitempty"` // The caller does.
 	MayCancel      bool                   `protobuf:"varint,26,opt,name=may_cancel,json=mayCancel,proto3" json:"may_cancel,omitempty"`
-	Revision       uint32                 `protobuf:"varint,27,opt,name=revision,proto3" json:"revision,omitempty"`                    // Grows with each change of the gathering.
+	Revision       uint32                 `protobuf:"varint,27,opt,name=revision,proto3" json:"revision,omitempty"`                    // Grows with each change of the meetup.
 	ChangedAt      int64                  `protobuf:"varint,28,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"` // Unix milliseconds.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *GatheringItem) Reset() {
-	*x = GatheringItem{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[2]
+func (x *MeetupItem) Reset() {
+	*x = MeetupItem{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GatheringItem) String() string {
+func (x *MeetupItem) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GatheringItem) ProtoMessage() {}
+func (*MeetupItem) ProtoMessage() {}
 
-func (x *GatheringItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[2]
+func (x *MeetupItem) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -398,208 +398,208 @@ func (x *GatheringItem) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GatheringItem.ProtoReflect.Descriptor instead.
-func (*GatheringItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{2}
+// Deprecated: Use MeetupItem.ProtoReflect.Descriptor instead.
+func (*MeetupItem) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{2}
 }
 
-func (x *GatheringItem) GetConversationId() uint64 {
+func (x *MeetupItem) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetSeq() uint64 {
+func (x *MeetupItem) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetDate() uint32 {
+func (x *MeetupItem) GetDate() uint32 {
 	if x != nil {
 		return x.Date
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetDates() uint32 {
+func (x *MeetupItem) GetDates() uint32 {
 	if x != nil {
 		return x.Dates
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetTribe() string {
+func (x *MeetupItem) GetTribe() string {
 	if x != nil {
 		return x.Tribe
 	}
 	return ""
 }
 
-func (x *GatheringItem) GetBy() string {
+func (x *MeetupItem) GetBy() string {
 	if x != nil {
 		return x.By
 	}
 	return ""
 }
 
-func (x *GatheringItem) GetTitle() string {
+func (x *MeetupItem) GetTitle() string {
 	if x != nil {
 		return x.Title
 	}
 	return ""
 }
 
-func (x *GatheringItem) GetDescription() string {
+func (x *MeetupItem) GetDescription() string {
 	if x != nil {
 		return x.Description
 	}
 	return ""
 }
 
-func (x *GatheringItem) GetStartsAt() int64 {
+func (x *MeetupItem) GetStartsAt() int64 {
 	if x != nil {
 		return x.StartsAt
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetEndsAt() int64 {
+func (x *MeetupItem) GetEndsAt() int64 {
 	if x != nil {
 		return x.EndsAt
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetZone() string {
+func (x *MeetupItem) GetZone() string {
 	if x != nil {
 		return x.Zone
 	}
 	return ""
 }
 
-func (x *GatheringItem) GetRepetition() *Repetition {
+func (x *MeetupItem) GetRepetition() *Repetition {
 	if x != nil {
 		return x.Repetition
 	}
 	return nil
 }
 
-func (x *GatheringItem) GetCancelled() bool {
+func (x *MeetupItem) GetCancelled() bool {
 	if x != nil {
 		return x.Cancelled
 	}
 	return false
 }
 
-func (x *GatheringItem) GetArea() string {
+func (x *MeetupItem) GetArea() string {
 	if x != nil {
 		return x.Area
 	}
 	return ""
 }
 
-func (x *GatheringItem) GetAddress() string {
+func (x *MeetupItem) GetAddress() string {
 	if x != nil {
 		return x.Address
 	}
 	return ""
 }
 
-func (x *GatheringItem) GetHasAddress() bool {
+func (x *MeetupItem) GetHasAddress() bool {
 	if x != nil {
 		return x.HasAddress
 	}
 	return false
 }
 
-func (x *GatheringItem) GetSeats() uint32 {
+func (x *MeetupItem) GetSeats() uint32 {
 	if x != nil {
 		return x.Seats
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetGuests() uint32 {
+func (x *MeetupItem) GetGuests() uint32 {
 	if x != nil {
 		return x.Guests
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetGoing() uint32 {
+func (x *MeetupItem) GetGoing() uint32 {
 	if x != nil {
 		return x.Going
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetWaiting() uint32 {
+func (x *MeetupItem) GetWaiting() uint32 {
 	if x != nil {
 		return x.Waiting
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetMaybe() uint32 {
+func (x *MeetupItem) GetMaybe() uint32 {
 	if x != nil {
 		return x.Maybe
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetArrived() uint32 {
+func (x *MeetupItem) GetArrived() uint32 {
 	if x != nil {
 		return x.Arrived
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetMine() *Attendance {
+func (x *MeetupItem) GetMine() *Attendance {
 	if x != nil {
 		return x.Mine
 	}
 	return nil
 }
 
-func (x *GatheringItem) GetMember() bool {
+func (x *MeetupItem) GetMember() bool {
 	if x != nil {
 		return x.Member
 	}
 	return false
 }
 
-func (x *GatheringItem) GetOrganises() bool {
+func (x *MeetupItem) GetOrganises() bool {
 	if x != nil {
 		return x.Organises
 	}
 	return false
 }
 
-func (x *GatheringItem) GetMayCancel() bool {
+func (x *MeetupItem) GetMayCancel() bool {
 	if x != nil {
 		return x.MayCancel
 	}
 	return false
 }
 
-func (x *GatheringItem) GetRevision() uint32 {
+func (x *MeetupItem) GetRevision() uint32 {
 	if x != nil {
 		return x.Revision
 	}
 	return 0
 }
 
-func (x *GatheringItem) GetChangedAt() int64 {
+func (x *MeetupItem) GetChangedAt() int64 {
 	if x != nil {
 		return x.ChangedAt
 	}
 	return 0
 }
 
-type CreateGatheringRequest struct {
+type CreateMeetupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -619,21 +619,21 @@ type CreateGatheringRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CreateGatheringRequest) Reset() {
-	*x = CreateGatheringRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[3]
+func (x *CreateMeetupRequest) Reset() {
+	*x = CreateMeetupRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CreateGatheringRequest) String() string {
+func (x *CreateMeetupRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CreateGatheringRequest) ProtoMessage() {}
+func (*CreateMeetupRequest) ProtoMessage() {}
 
-func (x *CreateGatheringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[3]
+func (x *CreateMeetupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -644,124 +644,124 @@ func (x *CreateGatheringRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CreateGatheringRequest.ProtoReflect.Descriptor instead.
-func (*CreateGatheringRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{3}
+// Deprecated: Use CreateMeetupRequest.ProtoReflect.Descriptor instead.
+func (*CreateMeetupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *CreateGatheringRequest) GetConversationId() uint64 {
+func (x *CreateMeetupRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *CreateGatheringRequest) GetRequestId() string {
+func (x *CreateMeetupRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *CreateGatheringRequest) GetTitle() string {
+func (x *CreateMeetupRequest) GetTitle() string {
 	if x != nil {
 		return x.Title
 	}
 	return ""
 }
 
-func (x *CreateGatheringRequest) GetDescription() string {
+func (x *CreateMeetupRequest) GetDescription() string {
 	if x != nil {
 		return x.Description
 	}
 	return ""
 }
 
-func (x *CreateGatheringRequest) GetStarts() string {
+func (x *CreateMeetupRequest) GetStarts() string {
 	if x != nil {
 		return x.Starts
 	}
 	return ""
 }
 
-func (x *CreateGatheringRequest) GetEnds() string {
+func (x *CreateMeetupRequest) GetEnds() string {
 	if x != nil {
 		return x.Ends
 	}
 	return ""
 }
 
-func (x *CreateGatheringRequest) GetZone() string {
+func (x *CreateMeetupRequest) GetZone() string {
 	if x != nil {
 		return x.Zone
 	}
 	return ""
 }
 
-func (x *CreateGatheringRequest) GetRepetition() *Repetition {
+func (x *CreateMeetupRequest) GetRepetition() *Repetition {
 	if x != nil {
 		return x.Repetition
 	}
 	return nil
 }
 
-func (x *CreateGatheringRequest) GetArea() string {
+func (x *CreateMeetupRequest) GetArea() string {
 	if x != nil {
 		return x.Area
 	}
 	return ""
 }
 
-func (x *CreateGatheringRequest) GetAddress() string {
+func (x *CreateMeetupRequest) GetAddress() string {
 	if x != nil {
 		return x.Address
 	}
 	return ""
 }
 
-func (x *CreateGatheringRequest) GetSeats() uint32 {
+func (x *CreateMeetupRequest) GetSeats() uint32 {
 	if x != nil {
 		return x.Seats
 	}
 	return 0
 }
 
-func (x *CreateGatheringRequest) GetGuests() uint32 {
+func (x *CreateMeetupRequest) GetGuests() uint32 {
 	if x != nil {
 		return x.Guests
 	}
 	return 0
 }
 
-func (x *CreateGatheringRequest) GetReaders() *Readers {
+func (x *CreateMeetupRequest) GetReaders() *Readers {
 	if x != nil {
 		return x.Readers
 	}
 	return nil
 }
 
-type CreateGatheringResponse struct {
+type CreateMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CreateGatheringResponse) Reset() {
-	*x = CreateGatheringResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[4]
+func (x *CreateMeetupResponse) Reset() {
+	*x = CreateMeetupResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CreateGatheringResponse) String() string {
+func (x *CreateMeetupResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CreateGatheringResponse) ProtoMessage() {}
+func (*CreateMeetupResponse) ProtoMessage() {}
 
-func (x *CreateGatheringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[4]
+func (x *CreateMeetupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -772,19 +772,19 @@ func (x *CreateGatheringResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CreateGatheringResponse.ProtoReflect.Descriptor instead.
-func (*CreateGatheringResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{4}
+// Deprecated: Use CreateMeetupResponse.ProtoReflect.Descriptor instead.
+func (*CreateMeetupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *CreateGatheringResponse) GetSeq() uint64 {
+func (x *CreateMeetupResponse) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-type GetGatheringRequest struct {
+type GetMeetupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -793,21 +793,21 @@ type GetGatheringRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *GetGatheringRequest) Reset() {
-	*x = GetGatheringRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[5]
+func (x *GetMeetupRequest) Reset() {
+	*x = GetMeetupRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GetGatheringRequest) String() string {
+func (x *GetMeetupRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GetGatheringRequest) ProtoMessage() {}
+func (*GetMeetupRequest) ProtoMessage() {}
 
-func (x *GetGatheringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[5]
+func (x *GetMeetupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -818,54 +818,54 @@ func (x *GetGatheringRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GetGatheringRequest.ProtoReflect.Descriptor instead.
-func (*GetGatheringRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{5}
+// Deprecated: Use GetMeetupRequest.ProtoReflect.Descriptor instead.
+func (*GetMeetupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *GetGatheringRequest) GetConversationId() uint64 {
+func (x *GetMeetupRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *GetGatheringRequest) GetSeq() uint64 {
+func (x *GetMeetupRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *GetGatheringRequest) GetDate() uint32 {
+func (x *GetMeetupRequest) GetDate() uint32 {
 	if x != nil {
 		return x.Date
 	}
 	return 0
 }
 
-type GetGatheringResponse struct {
+type GetMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Gathering     *GatheringItem         `protobuf:"bytes,1,opt,name=gathering,proto3" json:"gathering,omitempty"`
+	Meetup        *MeetupItem            `protobuf:"bytes,1,opt,name=meetup,proto3" json:"meetup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GetGatheringResponse) Reset() {
-	*x = GetGatheringResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[6]
+func (x *GetMeetupResponse) Reset() {
+	*x = GetMeetupResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GetGatheringResponse) String() string {
+func (x *GetMeetupResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GetGatheringResponse) ProtoMessage() {}
+func (*GetMeetupResponse) ProtoMessage() {}
 
-func (x *GetGatheringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[6]
+func (x *GetMeetupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -876,46 +876,46 @@ func (x *GetGatheringResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GetGatheringResponse.ProtoReflect.Descriptor instead.
-func (*GetGatheringResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{6}
+// Deprecated: Use GetMeetupResponse.ProtoReflect.Descriptor instead.
+func (*GetMeetupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *GetGatheringResponse) GetGathering() *GatheringItem {
+func (x *GetMeetupResponse) GetMeetup() *MeetupItem {
 	if x != nil {
-		return x.Gathering
+		return x.Meetup
 	}
 	return nil
 }
 
-type ListGatheringsRequest struct {
+type ListMeetupsRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Cursor         string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`  // From the previous page; empty: the first.
 	Limit          uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`   // 20 is the default, and 50 the maximum.
-	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`       // Only the dates of this gathering, also those that are over; 0: of all.
+	Seq            uint64                 `protobuf:"varint,4,opt,name=seq,proto3" json:"seq,omitempty"`       // Only the dates of this meetup, also those that are over; 0: of all.
 	Mine           bool                   `protobuf:"varint,5,opt,name=mine,proto3" json:"mine,omitempty"`     // Only those that the caller organises, goes to, may go to or waits for.
 	Recent         bool                   `protobuf:"varint,6,opt,name=recent,proto3" json:"recent,omitempty"` // Also those that have ended lately: within the policy's attendance_life.
-	Once           bool                   `protobuf:"varint,7,opt,name=once,proto3" json:"once,omitempty"`     // Of each gathering only the first date that is neither over nor called off.
+	Once           bool                   `protobuf:"varint,7,opt,name=once,proto3" json:"once,omitempty"`     // Of each meetup only the first date that is neither over nor called off.
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *ListGatheringsRequest) Reset() {
-	*x = ListGatheringsRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[7]
+func (x *ListMeetupsRequest) Reset() {
+	*x = ListMeetupsRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ListGatheringsRequest) String() string {
+func (x *ListMeetupsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ListGatheringsRequest) ProtoMessage() {}
+func (*ListMeetupsRequest) ProtoMessage() {}
 
-func (x *ListGatheringsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[7]
+func (x *ListMeetupsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -926,84 +926,84 @@ func (x *ListGatheringsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ListGatheringsRequest.ProtoReflect.Descriptor instead.
-func (*ListGatheringsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{7}
+// Deprecated: Use ListMeetupsRequest.ProtoReflect.Descriptor instead.
+func (*ListMeetupsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{7}
 }
 
-func (x *ListGatheringsRequest) GetConversationId() uint64 {
+func (x *ListMeetupsRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *ListGatheringsRequest) GetCursor() string {
+func (x *ListMeetupsRequest) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
 	return ""
 }
 
-func (x *ListGatheringsRequest) GetLimit() uint32 {
+func (x *ListMeetupsRequest) GetLimit() uint32 {
 	if x != nil {
 		return x.Limit
 	}
 	return 0
 }
 
-func (x *ListGatheringsRequest) GetSeq() uint64 {
+func (x *ListMeetupsRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *ListGatheringsRequest) GetMine() bool {
+func (x *ListMeetupsRequest) GetMine() bool {
 	if x != nil {
 		return x.Mine
 	}
 	return false
 }
 
-func (x *ListGatheringsRequest) GetRecent() bool {
+func (x *ListMeetupsRequest) GetRecent() bool {
 	if x != nil {
 		return x.Recent
 	}
 	return false
 }
 
-func (x *ListGatheringsRequest) GetOnce() bool {
+func (x *ListMeetupsRequest) GetOnce() bool {
 	if x != nil {
 		return x.Once
 	}
 	return false
 }
 
-// ListGatheringsResponse is empty for somebody who may read nothing here, as for a conversation that does not exist.
-type ListGatheringsResponse struct {
+// ListMeetupsResponse is empty for somebody who may read nothing here, as for a conversation that does not exist.
+type ListMeetupsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Gatherings    []*GatheringItem       `protobuf:"bytes,1,rep,name=gatherings,proto3" json:"gatherings,omitempty"`
+	Meetups       []*MeetupItem          `protobuf:"bytes,1,rep,name=meetups,proto3" json:"meetups,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"` // Empty: this is the last page.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ListGatheringsResponse) Reset() {
-	*x = ListGatheringsResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[8]
+func (x *ListMeetupsResponse) Reset() {
+	*x = ListMeetupsResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ListGatheringsResponse) String() string {
+func (x *ListMeetupsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ListGatheringsResponse) ProtoMessage() {}
+func (*ListMeetupsResponse) ProtoMessage() {}
 
-func (x *ListGatheringsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[8]
+func (x *ListMeetupsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1014,46 +1014,46 @@ func (x *ListGatheringsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ListGatheringsResponse.ProtoReflect.Descriptor instead.
-func (*ListGatheringsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{8}
+// Deprecated: Use ListMeetupsResponse.ProtoReflect.Descriptor instead.
+func (*ListMeetupsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{8}
 }
 
-func (x *ListGatheringsResponse) GetGatherings() []*GatheringItem {
+func (x *ListMeetupsResponse) GetMeetups() []*MeetupItem {
 	if x != nil {
-		return x.Gatherings
+		return x.Meetups
 	}
 	return nil
 }
 
-func (x *ListGatheringsResponse) GetCursor() string {
+func (x *ListMeetupsResponse) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
 	return ""
 }
 
-type MyGatheringsRequest struct {
+type MyMeetupsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *MyGatheringsRequest) Reset() {
-	*x = MyGatheringsRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[9]
+func (x *MyMeetupsRequest) Reset() {
+	*x = MyMeetupsRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MyGatheringsRequest) String() string {
+func (x *MyMeetupsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MyGatheringsRequest) ProtoMessage() {}
+func (*MyMeetupsRequest) ProtoMessage() {}
 
-func (x *MyGatheringsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[9]
+func (x *MyMeetupsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,33 +1064,33 @@ func (x *MyGatheringsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MyGatheringsRequest.ProtoReflect.Descriptor instead.
-func (*MyGatheringsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{9}
+// Deprecated: Use MyMeetupsRequest.ProtoReflect.Descriptor instead.
+func (*MyMeetupsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{9}
 }
 
-type MyGatheringsResponse struct {
+type MyMeetupsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Gatherings    []*GatheringItem       `protobuf:"bytes,1,rep,name=gatherings,proto3" json:"gatherings,omitempty"`
+	Meetups       []*MeetupItem          `protobuf:"bytes,1,rep,name=meetups,proto3" json:"meetups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *MyGatheringsResponse) Reset() {
-	*x = MyGatheringsResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[10]
+func (x *MyMeetupsResponse) Reset() {
+	*x = MyMeetupsResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MyGatheringsResponse) String() string {
+func (x *MyMeetupsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MyGatheringsResponse) ProtoMessage() {}
+func (*MyMeetupsResponse) ProtoMessage() {}
 
-func (x *MyGatheringsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[10]
+func (x *MyMeetupsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1101,20 +1101,20 @@ func (x *MyGatheringsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MyGatheringsResponse.ProtoReflect.Descriptor instead.
-func (*MyGatheringsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{10}
+// Deprecated: Use MyMeetupsResponse.ProtoReflect.Descriptor instead.
+func (*MyMeetupsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{10}
 }
 
-func (x *MyGatheringsResponse) GetGatherings() []*GatheringItem {
+func (x *MyMeetupsResponse) GetMeetups() []*MeetupItem {
 	if x != nil {
-		return x.Gatherings
+		return x.Meetups
 	}
 	return nil
 }
 
-// ChangeGatheringRequest has fields of CreateGatheringRequest. An empty text removes what was there.
-type ChangeGatheringRequest struct {
+// ChangeMeetupRequest has fields of CreateMeetupRequest. An empty text removes what was there.
+type ChangeMeetupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -1129,21 +1129,21 @@ type ChangeGatheringRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *ChangeGatheringRequest) Reset() {
-	*x = ChangeGatheringRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[11]
+func (x *ChangeMeetupRequest) Reset() {
+	*x = ChangeMeetupRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ChangeGatheringRequest) String() string {
+func (x *ChangeMeetupRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ChangeGatheringRequest) ProtoMessage() {}
+func (*ChangeMeetupRequest) ProtoMessage() {}
 
-func (x *ChangeGatheringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[11]
+func (x *ChangeMeetupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1154,95 +1154,95 @@ func (x *ChangeGatheringRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ChangeGatheringRequest.ProtoReflect.Descriptor instead.
-func (*ChangeGatheringRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{11}
+// Deprecated: Use ChangeMeetupRequest.ProtoReflect.Descriptor instead.
+func (*ChangeMeetupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *ChangeGatheringRequest) GetConversationId() uint64 {
+func (x *ChangeMeetupRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *ChangeGatheringRequest) GetRequestId() string {
+func (x *ChangeMeetupRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *ChangeGatheringRequest) GetSeq() uint64 {
+func (x *ChangeMeetupRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *ChangeGatheringRequest) GetTitle() string {
+func (x *ChangeMeetupRequest) GetTitle() string {
 	if x != nil && x.Title != nil {
 		return *x.Title
 	}
 	return ""
 }
 
-func (x *ChangeGatheringRequest) GetDescription() string {
+func (x *ChangeMeetupRequest) GetDescription() string {
 	if x != nil && x.Description != nil {
 		return *x.Description
 	}
 	return ""
 }
 
-func (x *ChangeGatheringRequest) GetArea() string {
+func (x *ChangeMeetupRequest) GetArea() string {
 	if x != nil && x.Area != nil {
 		return *x.Area
 	}
 	return ""
 }
 
-func (x *ChangeGatheringRequest) GetAddress() string {
+func (x *ChangeMeetupRequest) GetAddress() string {
 	if x != nil && x.Address != nil {
 		return *x.Address
 	}
 	return ""
 }
 
-func (x *ChangeGatheringRequest) GetSeats() uint32 {
+func (x *ChangeMeetupRequest) GetSeats() uint32 {
 	if x != nil && x.Seats != nil {
 		return *x.Seats
 	}
 	return 0
 }
 
-func (x *ChangeGatheringRequest) GetGuests() uint32 {
+func (x *ChangeMeetupRequest) GetGuests() uint32 {
 	if x != nil && x.Guests != nil {
 		return *x.Guests
 	}
 	return 0
 }
 
-type ChangeGatheringResponse struct {
+type ChangeMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *ChangeGatheringResponse) Reset() {
-	*x = ChangeGatheringResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[12]
+func (x *ChangeMeetupResponse) Reset() {
+	*x = ChangeMeetupResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *ChangeGatheringResponse) String() string {
+func (x *ChangeMeetupResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*ChangeGatheringResponse) ProtoMessage() {}
+func (*ChangeMeetupResponse) ProtoMessage() {}
 
-func (x *ChangeGatheringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[12]
+func (x *ChangeMeetupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1253,38 +1253,38 @@ func (x *ChangeGatheringResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use ChangeGatheringResponse.ProtoReflect.Descriptor instead.
-func (*ChangeGatheringResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{12}
+// Deprecated: Use ChangeMeetupResponse.ProtoReflect.Descriptor instead.
+func (*ChangeMeetupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{12}
 }
 
-type MoveGatheringRequest struct {
+type MoveMeetupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	Date           uint32                 `protobuf:"varint,4,opt,name=date,proto3" json:"date,omitempty"`    // The default is 1.
-	Starts         string                 `protobuf:"bytes,5,opt,name=starts,proto3" json:"starts,omitempty"` // As in CreateGatheringRequest, in the zone of the gathering.
+	Starts         string                 `protobuf:"bytes,5,opt,name=starts,proto3" json:"starts,omitempty"` // As in CreateMeetupRequest, in the zone of the meetup.
 	Ends           string                 `protobuf:"bytes,6,opt,name=ends,proto3" json:"ends,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *MoveGatheringRequest) Reset() {
-	*x = MoveGatheringRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[13]
+func (x *MoveMeetupRequest) Reset() {
+	*x = MoveMeetupRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MoveGatheringRequest) String() string {
+func (x *MoveMeetupRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MoveGatheringRequest) ProtoMessage() {}
+func (*MoveMeetupRequest) ProtoMessage() {}
 
-func (x *MoveGatheringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[13]
+func (x *MoveMeetupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1295,74 +1295,74 @@ func (x *MoveGatheringRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MoveGatheringRequest.ProtoReflect.Descriptor instead.
-func (*MoveGatheringRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{13}
+// Deprecated: Use MoveMeetupRequest.ProtoReflect.Descriptor instead.
+func (*MoveMeetupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{13}
 }
 
-func (x *MoveGatheringRequest) GetConversationId() uint64 {
+func (x *MoveMeetupRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *MoveGatheringRequest) GetRequestId() string {
+func (x *MoveMeetupRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *MoveGatheringRequest) GetSeq() uint64 {
+func (x *MoveMeetupRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *MoveGatheringRequest) GetDate() uint32 {
+func (x *MoveMeetupRequest) GetDate() uint32 {
 	if x != nil {
 		return x.Date
 	}
 	return 0
 }
 
-func (x *MoveGatheringRequest) GetStarts() string {
+func (x *MoveMeetupRequest) GetStarts() string {
 	if x != nil {
 		return x.Starts
 	}
 	return ""
 }
 
-func (x *MoveGatheringRequest) GetEnds() string {
+func (x *MoveMeetupRequest) GetEnds() string {
 	if x != nil {
 		return x.Ends
 	}
 	return ""
 }
 
-type MoveGatheringResponse struct {
+type MoveMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *MoveGatheringResponse) Reset() {
-	*x = MoveGatheringResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[14]
+func (x *MoveMeetupResponse) Reset() {
+	*x = MoveMeetupResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MoveGatheringResponse) String() string {
+func (x *MoveMeetupResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MoveGatheringResponse) ProtoMessage() {}
+func (*MoveMeetupResponse) ProtoMessage() {}
 
-func (x *MoveGatheringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[14]
+func (x *MoveMeetupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1373,12 +1373,12 @@ func (x *MoveGatheringResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MoveGatheringResponse.ProtoReflect.Descriptor instead.
-func (*MoveGatheringResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{14}
+// Deprecated: Use MoveMeetupResponse.ProtoReflect.Descriptor instead.
+func (*MoveMeetupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{14}
 }
 
-type CancelGatheringRequest struct {
+type CancelMeetupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -1388,21 +1388,21 @@ type CancelGatheringRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *CancelGatheringRequest) Reset() {
-	*x = CancelGatheringRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[15]
+func (x *CancelMeetupRequest) Reset() {
+	*x = CancelMeetupRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CancelGatheringRequest) String() string {
+func (x *CancelMeetupRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CancelGatheringRequest) ProtoMessage() {}
+func (*CancelMeetupRequest) ProtoMessage() {}
 
-func (x *CancelGatheringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[15]
+func (x *CancelMeetupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,60 +1413,60 @@ func (x *CancelGatheringRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CancelGatheringRequest.ProtoReflect.Descriptor instead.
-func (*CancelGatheringRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{15}
+// Deprecated: Use CancelMeetupRequest.ProtoReflect.Descriptor instead.
+func (*CancelMeetupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{15}
 }
 
-func (x *CancelGatheringRequest) GetConversationId() uint64 {
+func (x *CancelMeetupRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *CancelGatheringRequest) GetRequestId() string {
+func (x *CancelMeetupRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *CancelGatheringRequest) GetSeq() uint64 {
+func (x *CancelMeetupRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *CancelGatheringRequest) GetDate() uint32 {
+func (x *CancelMeetupRequest) GetDate() uint32 {
 	if x != nil {
 		return x.Date
 	}
 	return 0
 }
 
-type CancelGatheringResponse struct {
+type CancelMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *CancelGatheringResponse) Reset() {
-	*x = CancelGatheringResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[16]
+func (x *CancelMeetupResponse) Reset() {
+	*x = CancelMeetupResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *CancelGatheringResponse) String() string {
+func (x *CancelMeetupResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*CancelGatheringResponse) ProtoMessage() {}
+func (*CancelMeetupResponse) ProtoMessage() {}
 
-func (x *CancelGatheringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[16]
+func (x *CancelMeetupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1477,12 +1477,12 @@ func (x *CancelGatheringResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use CancelGatheringResponse.ProtoReflect.Descriptor instead.
-func (*CancelGatheringResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{16}
+// Deprecated: Use CancelMeetupResponse.ProtoReflect.Descriptor instead.
+func (*CancelMeetupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{16}
 }
 
-type AnswerGatheringRequest struct {
+type AnswerMeetupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	RequestId      string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -1495,21 +1495,21 @@ type AnswerGatheringRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *AnswerGatheringRequest) Reset() {
-	*x = AnswerGatheringRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[17]
+func (x *AnswerMeetupRequest) Reset() {
+	*x = AnswerMeetupRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AnswerGatheringRequest) String() string {
+func (x *AnswerMeetupRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AnswerGatheringRequest) ProtoMessage() {}
+func (*AnswerMeetupRequest) ProtoMessage() {}
 
-func (x *AnswerGatheringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[17]
+func (x *AnswerMeetupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,83 +1520,83 @@ func (x *AnswerGatheringRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AnswerGatheringRequest.ProtoReflect.Descriptor instead.
-func (*AnswerGatheringRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{17}
+// Deprecated: Use AnswerMeetupRequest.ProtoReflect.Descriptor instead.
+func (*AnswerMeetupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{17}
 }
 
-func (x *AnswerGatheringRequest) GetConversationId() uint64 {
+func (x *AnswerMeetupRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *AnswerGatheringRequest) GetRequestId() string {
+func (x *AnswerMeetupRequest) GetRequestId() string {
 	if x != nil {
 		return x.RequestId
 	}
 	return ""
 }
 
-func (x *AnswerGatheringRequest) GetSeq() uint64 {
+func (x *AnswerMeetupRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *AnswerGatheringRequest) GetDate() uint32 {
+func (x *AnswerMeetupRequest) GetDate() uint32 {
 	if x != nil {
 		return x.Date
 	}
 	return 0
 }
 
-func (x *AnswerGatheringRequest) GetState() Attendance_State {
+func (x *AnswerMeetupRequest) GetState() Attendance_State {
 	if x != nil {
 		return x.State
 	}
 	return Attendance_STATE_UNSPECIFIED
 }
 
-func (x *AnswerGatheringRequest) GetGuests() uint32 {
+func (x *AnswerMeetupRequest) GetGuests() uint32 {
 	if x != nil {
 		return x.Guests
 	}
 	return 0
 }
 
-func (x *AnswerGatheringRequest) GetUnlisted() bool {
+func (x *AnswerMeetupRequest) GetUnlisted() bool {
 	if x != nil {
 		return x.Unlisted
 	}
 	return false
 }
 
-// AnswerGatheringResponse says what has become of the answer. It has no code: Get returns that, and the address.
-type AnswerGatheringResponse struct {
+// AnswerMeetupResponse says what has become of the answer. It has no code: Get returns that, and the address.
+type AnswerMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Mine          *Attendance            `protobuf:"bytes,1,opt,name=mine,proto3" json:"mine,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AnswerGatheringResponse) Reset() {
-	*x = AnswerGatheringResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[18]
+func (x *AnswerMeetupResponse) Reset() {
+	*x = AnswerMeetupResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AnswerGatheringResponse) String() string {
+func (x *AnswerMeetupResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AnswerGatheringResponse) ProtoMessage() {}
+func (*AnswerMeetupResponse) ProtoMessage() {}
 
-func (x *AnswerGatheringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[18]
+func (x *AnswerMeetupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1607,19 +1607,19 @@ func (x *AnswerGatheringResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AnswerGatheringResponse.ProtoReflect.Descriptor instead.
-func (*AnswerGatheringResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{18}
+// Deprecated: Use AnswerMeetupResponse.ProtoReflect.Descriptor instead.
+func (*AnswerMeetupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{18}
 }
 
-func (x *AnswerGatheringResponse) GetMine() *Attendance {
+func (x *AnswerMeetupResponse) GetMine() *Attendance {
 	if x != nil {
 		return x.Mine
 	}
 	return nil
 }
 
-type GatheringPeopleRequest struct {
+type MeetupPeopleRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -1631,21 +1631,21 @@ type GatheringPeopleRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *GatheringPeopleRequest) Reset() {
-	*x = GatheringPeopleRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[19]
+func (x *MeetupPeopleRequest) Reset() {
+	*x = MeetupPeopleRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GatheringPeopleRequest) String() string {
+func (x *MeetupPeopleRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GatheringPeopleRequest) ProtoMessage() {}
+func (*MeetupPeopleRequest) ProtoMessage() {}
 
-func (x *GatheringPeopleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[19]
+func (x *MeetupPeopleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1656,55 +1656,55 @@ func (x *GatheringPeopleRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GatheringPeopleRequest.ProtoReflect.Descriptor instead.
-func (*GatheringPeopleRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{19}
+// Deprecated: Use MeetupPeopleRequest.ProtoReflect.Descriptor instead.
+func (*MeetupPeopleRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{19}
 }
 
-func (x *GatheringPeopleRequest) GetConversationId() uint64 {
+func (x *MeetupPeopleRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *GatheringPeopleRequest) GetSeq() uint64 {
+func (x *MeetupPeopleRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *GatheringPeopleRequest) GetDate() uint32 {
+func (x *MeetupPeopleRequest) GetDate() uint32 {
 	if x != nil {
 		return x.Date
 	}
 	return 0
 }
 
-func (x *GatheringPeopleRequest) GetState() Attendance_State {
+func (x *MeetupPeopleRequest) GetState() Attendance_State {
 	if x != nil {
 		return x.State
 	}
 	return Attendance_STATE_UNSPECIFIED
 }
 
-func (x *GatheringPeopleRequest) GetCursor() string {
+func (x *MeetupPeopleRequest) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
 	return ""
 }
 
-func (x *GatheringPeopleRequest) GetLimit() uint32 {
+func (x *MeetupPeopleRequest) GetLimit() uint32 {
 	if x != nil {
 		return x.Limit
 	}
 	return 0
 }
 
-// GatheringPeopleResponse may contain fewer people than the limit, or none. Only an empty cursor means that there are no more.
-type GatheringPeopleResponse struct {
+// MeetupPeopleResponse may contain fewer people than the limit, or none. Only an empty cursor means that there are no more.
+type MeetupPeopleResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	People        []*Attendee            `protobuf:"bytes,1,rep,name=people,proto3" json:"people,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -1712,21 +1712,21 @@ type GatheringPeopleResponse struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GatheringPeopleResponse) Reset() {
-	*x = GatheringPeopleResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[20]
+func (x *MeetupPeopleResponse) Reset() {
+	*x = MeetupPeopleResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GatheringPeopleResponse) String() string {
+func (x *MeetupPeopleResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GatheringPeopleResponse) ProtoMessage() {}
+func (*MeetupPeopleResponse) ProtoMessage() {}
 
-func (x *GatheringPeopleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[20]
+func (x *MeetupPeopleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1737,19 +1737,19 @@ func (x *GatheringPeopleResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GatheringPeopleResponse.ProtoReflect.Descriptor instead.
-func (*GatheringPeopleResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{20}
+// Deprecated: Use MeetupPeopleResponse.ProtoReflect.Descriptor instead.
+func (*MeetupPeopleResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *GatheringPeopleResponse) GetPeople() []*Attendee {
+func (x *MeetupPeopleResponse) GetPeople() []*Attendee {
 	if x != nil {
 		return x.People
 	}
 	return nil
 }
 
-func (x *GatheringPeopleResponse) GetCursor() string {
+func (x *MeetupPeopleResponse) GetCursor() string {
 	if x != nil {
 		return x.Cursor
 	}
@@ -1767,7 +1767,7 @@ type Attendee struct {
 
 func (x *Attendee) Reset() {
 	*x = Attendee{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[21]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1779,7 +1779,7 @@ func (x *Attendee) String() string {
 func (*Attendee) ProtoMessage() {}
 
 func (x *Attendee) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[21]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1792,7 +1792,7 @@ func (x *Attendee) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attendee.ProtoReflect.Descriptor instead.
 func (*Attendee) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{21}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Attendee) GetUserId() string {
@@ -1830,7 +1830,7 @@ type TurnAwayRequest struct {
 
 func (x *TurnAwayRequest) Reset() {
 	*x = TurnAwayRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[22]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1842,7 +1842,7 @@ func (x *TurnAwayRequest) String() string {
 func (*TurnAwayRequest) ProtoMessage() {}
 
 func (x *TurnAwayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[22]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1855,7 +1855,7 @@ func (x *TurnAwayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnAwayRequest.ProtoReflect.Descriptor instead.
 func (*TurnAwayRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{22}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TurnAwayRequest) GetConversationId() uint64 {
@@ -1908,7 +1908,7 @@ type TurnAwayResponse struct {
 
 func (x *TurnAwayResponse) Reset() {
 	*x = TurnAwayResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[23]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1920,7 +1920,7 @@ func (x *TurnAwayResponse) String() string {
 func (*TurnAwayResponse) ProtoMessage() {}
 
 func (x *TurnAwayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[23]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1933,7 +1933,7 @@ func (x *TurnAwayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnAwayResponse.ProtoReflect.Descriptor instead.
 func (*TurnAwayResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{23}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{23}
 }
 
 // CheckInRequest has either a code or a user_id.
@@ -1951,7 +1951,7 @@ type CheckInRequest struct {
 
 func (x *CheckInRequest) Reset() {
 	*x = CheckInRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[24]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +1963,7 @@ func (x *CheckInRequest) String() string {
 func (*CheckInRequest) ProtoMessage() {}
 
 func (x *CheckInRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[24]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +1976,7 @@ func (x *CheckInRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckInRequest.ProtoReflect.Descriptor instead.
 func (*CheckInRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{24}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CheckInRequest) GetConversationId() uint64 {
@@ -2032,7 +2032,7 @@ type CheckInResponse struct {
 
 func (x *CheckInResponse) Reset() {
 	*x = CheckInResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[25]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2044,7 +2044,7 @@ func (x *CheckInResponse) String() string {
 func (*CheckInResponse) ProtoMessage() {}
 
 func (x *CheckInResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[25]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2057,7 +2057,7 @@ func (x *CheckInResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckInResponse.ProtoReflect.Descriptor instead.
 func (*CheckInResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{25}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CheckInResponse) GetGuests() uint32 {
@@ -2081,7 +2081,7 @@ func (x *CheckInResponse) GetUserId() string {
 	return ""
 }
 
-type DownloadGatheringRequest struct {
+type DownloadMeetupRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"`
 	Seq            uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
@@ -2090,21 +2090,21 @@ type DownloadGatheringRequest struct {
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *DownloadGatheringRequest) Reset() {
-	*x = DownloadGatheringRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[26]
+func (x *DownloadMeetupRequest) Reset() {
+	*x = DownloadMeetupRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DownloadGatheringRequest) String() string {
+func (x *DownloadMeetupRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DownloadGatheringRequest) ProtoMessage() {}
+func (*DownloadMeetupRequest) ProtoMessage() {}
 
-func (x *DownloadGatheringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[26]
+func (x *DownloadMeetupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2115,54 +2115,54 @@ func (x *DownloadGatheringRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DownloadGatheringRequest.ProtoReflect.Descriptor instead.
-func (*DownloadGatheringRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{26}
+// Deprecated: Use DownloadMeetupRequest.ProtoReflect.Descriptor instead.
+func (*DownloadMeetupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{26}
 }
 
-func (x *DownloadGatheringRequest) GetConversationId() uint64 {
+func (x *DownloadMeetupRequest) GetConversationId() uint64 {
 	if x != nil {
 		return x.ConversationId
 	}
 	return 0
 }
 
-func (x *DownloadGatheringRequest) GetSeq() uint64 {
+func (x *DownloadMeetupRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-func (x *DownloadGatheringRequest) GetDate() uint32 {
+func (x *DownloadMeetupRequest) GetDate() uint32 {
 	if x != nil {
 		return x.Date
 	}
 	return 0
 }
 
-type DownloadGatheringResponse struct {
+type DownloadMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Calendar      string                 `protobuf:"bytes,1,opt,name=calendar,proto3" json:"calendar,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DownloadGatheringResponse) Reset() {
-	*x = DownloadGatheringResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[27]
+func (x *DownloadMeetupResponse) Reset() {
+	*x = DownloadMeetupResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DownloadGatheringResponse) String() string {
+func (x *DownloadMeetupResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DownloadGatheringResponse) ProtoMessage() {}
+func (*DownloadMeetupResponse) ProtoMessage() {}
 
-func (x *DownloadGatheringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[27]
+func (x *DownloadMeetupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,19 +2173,19 @@ func (x *DownloadGatheringResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DownloadGatheringResponse.ProtoReflect.Descriptor instead.
-func (*DownloadGatheringResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{27}
+// Deprecated: Use DownloadMeetupResponse.ProtoReflect.Descriptor instead.
+func (*DownloadMeetupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *DownloadGatheringResponse) GetCalendar() string {
+func (x *DownloadMeetupResponse) GetCalendar() string {
 	if x != nil {
 		return x.Calendar
 	}
 	return ""
 }
 
-type SeenAtGatheringRequest struct {
+type SeenAtMeetupRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	UserId        string                 `protobuf:"bytes,1,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	Acquainted    bool                   `protobuf:"varint,2,opt,name=acquainted,proto3" json:"acquainted,omitempty"` // With the caller, through the tribe.
@@ -2193,21 +2193,21 @@ type SeenAtGatheringRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SeenAtGatheringRequest) Reset() {
-	*x = SeenAtGatheringRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[28]
+func (x *SeenAtMeetupRequest) Reset() {
+	*x = SeenAtMeetupRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SeenAtGatheringRequest) String() string {
+func (x *SeenAtMeetupRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SeenAtGatheringRequest) ProtoMessage() {}
+func (*SeenAtMeetupRequest) ProtoMessage() {}
 
-func (x *SeenAtGatheringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[28]
+func (x *SeenAtMeetupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2218,47 +2218,47 @@ func (x *SeenAtGatheringRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SeenAtGatheringRequest.ProtoReflect.Descriptor instead.
-func (*SeenAtGatheringRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{28}
+// Deprecated: Use SeenAtMeetupRequest.ProtoReflect.Descriptor instead.
+func (*SeenAtMeetupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{28}
 }
 
-func (x *SeenAtGatheringRequest) GetUserId() string {
+func (x *SeenAtMeetupRequest) GetUserId() string {
 	if x != nil {
 		return x.UserId
 	}
 	return ""
 }
 
-func (x *SeenAtGatheringRequest) GetAcquainted() bool {
+func (x *SeenAtMeetupRequest) GetAcquainted() bool {
 	if x != nil {
 		return x.Acquainted
 	}
 	return false
 }
 
-type SeenAtGatheringResponse struct {
+type SeenAtMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Yes           bool                   `protobuf:"varint,1,opt,name=yes,proto3" json:"yes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *SeenAtGatheringResponse) Reset() {
-	*x = SeenAtGatheringResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[29]
+func (x *SeenAtMeetupResponse) Reset() {
+	*x = SeenAtMeetupResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *SeenAtGatheringResponse) String() string {
+func (x *SeenAtMeetupResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*SeenAtGatheringResponse) ProtoMessage() {}
+func (*SeenAtMeetupResponse) ProtoMessage() {}
 
-func (x *SeenAtGatheringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[29]
+func (x *SeenAtMeetupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2269,40 +2269,40 @@ func (x *SeenAtGatheringResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use SeenAtGatheringResponse.ProtoReflect.Descriptor instead.
-func (*SeenAtGatheringResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{29}
+// Deprecated: Use SeenAtMeetupResponse.ProtoReflect.Descriptor instead.
+func (*SeenAtMeetupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{29}
 }
 
-func (x *SeenAtGatheringResponse) GetYes() bool {
+func (x *SeenAtMeetupResponse) GetYes() bool {
 	if x != nil {
 		return x.Yes
 	}
 	return false
 }
 
-type TickGatheringRequest struct {
+type TickMeetupRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TickGatheringRequest) Reset() {
-	*x = TickGatheringRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[30]
+func (x *TickMeetupRequest) Reset() {
+	*x = TickMeetupRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TickGatheringRequest) String() string {
+func (x *TickMeetupRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TickGatheringRequest) ProtoMessage() {}
+func (*TickMeetupRequest) ProtoMessage() {}
 
-func (x *TickGatheringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[30]
+func (x *TickMeetupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2313,39 +2313,39 @@ func (x *TickGatheringRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TickGatheringRequest.ProtoReflect.Descriptor instead.
-func (*TickGatheringRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{30}
+// Deprecated: Use TickMeetupRequest.ProtoReflect.Descriptor instead.
+func (*TickMeetupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{30}
 }
 
-func (x *TickGatheringRequest) GetSeq() uint64 {
+func (x *TickMeetupRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-type TickGatheringResponse struct {
+type TickMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *TickGatheringResponse) Reset() {
-	*x = TickGatheringResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[31]
+func (x *TickMeetupResponse) Reset() {
+	*x = TickMeetupResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *TickGatheringResponse) String() string {
+func (x *TickMeetupResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*TickGatheringResponse) ProtoMessage() {}
+func (*TickMeetupResponse) ProtoMessage() {}
 
-func (x *TickGatheringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[31]
+func (x *TickMeetupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2356,9 +2356,9 @@ func (x *TickGatheringResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use TickGatheringResponse.ProtoReflect.Descriptor instead.
-func (*TickGatheringResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{31}
+// Deprecated: Use TickMeetupResponse.ProtoReflect.Descriptor instead.
+func (*TickMeetupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{31}
 }
 
 type TellGatheredRequest struct {
@@ -2368,14 +2368,14 @@ type TellGatheredRequest struct {
 	Why           PostNotice_Why         `protobuf:"varint,3,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
 	State         uint32                 `protobuf:"varint,4,opt,name=state,proto3" json:"state,omitempty"` // With ticket: the last one who was told.
 	Ticket        uint64                 `protobuf:"varint,5,opt,name=ticket,proto3" json:"ticket,omitempty"`
-	Unseat        bool                   `protobuf:"varint,6,opt,name=unseat,proto3" json:"unseat,omitempty"` // Instead of why: whoever may not read the gathering any more loses their answer.
+	Unseat        bool                   `protobuf:"varint,6,opt,name=unseat,proto3" json:"unseat,omitempty"` // Instead of why: whoever may not read the meetup any more loses their answer.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TellGatheredRequest) Reset() {
 	*x = TellGatheredRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[32]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2387,7 +2387,7 @@ func (x *TellGatheredRequest) String() string {
 func (*TellGatheredRequest) ProtoMessage() {}
 
 func (x *TellGatheredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[32]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2400,7 +2400,7 @@ func (x *TellGatheredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TellGatheredRequest.ProtoReflect.Descriptor instead.
 func (*TellGatheredRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{32}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TellGatheredRequest) GetSeq() uint64 {
@@ -2453,7 +2453,7 @@ type TellGatheredResponse struct {
 
 func (x *TellGatheredResponse) Reset() {
 	*x = TellGatheredResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[33]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2465,7 +2465,7 @@ func (x *TellGatheredResponse) String() string {
 func (*TellGatheredResponse) ProtoMessage() {}
 
 func (x *TellGatheredResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[33]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2478,31 +2478,31 @@ func (x *TellGatheredResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TellGatheredResponse.ProtoReflect.Descriptor instead.
 func (*TellGatheredResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{33}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{33}
 }
 
-type AbandonGatheringRequest struct {
+type AbandonMeetupRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AbandonGatheringRequest) Reset() {
-	*x = AbandonGatheringRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[34]
+func (x *AbandonMeetupRequest) Reset() {
+	*x = AbandonMeetupRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AbandonGatheringRequest) String() string {
+func (x *AbandonMeetupRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AbandonGatheringRequest) ProtoMessage() {}
+func (*AbandonMeetupRequest) ProtoMessage() {}
 
-func (x *AbandonGatheringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[34]
+func (x *AbandonMeetupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,39 +2513,39 @@ func (x *AbandonGatheringRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AbandonGatheringRequest.ProtoReflect.Descriptor instead.
-func (*AbandonGatheringRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{34}
+// Deprecated: Use AbandonMeetupRequest.ProtoReflect.Descriptor instead.
+func (*AbandonMeetupRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{34}
 }
 
-func (x *AbandonGatheringRequest) GetSeq() uint64 {
+func (x *AbandonMeetupRequest) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
 	return 0
 }
 
-type AbandonGatheringResponse struct {
+type AbandonMeetupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *AbandonGatheringResponse) Reset() {
-	*x = AbandonGatheringResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[35]
+func (x *AbandonMeetupResponse) Reset() {
+	*x = AbandonMeetupResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *AbandonGatheringResponse) String() string {
+func (x *AbandonMeetupResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*AbandonGatheringResponse) ProtoMessage() {}
+func (*AbandonMeetupResponse) ProtoMessage() {}
 
-func (x *AbandonGatheringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[35]
+func (x *AbandonMeetupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2556,9 +2556,9 @@ func (x *AbandonGatheringResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use AbandonGatheringResponse.ProtoReflect.Descriptor instead.
-func (*AbandonGatheringResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{35}
+// Deprecated: Use AbandonMeetupResponse.ProtoReflect.Descriptor instead.
+func (*AbandonMeetupResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{35}
 }
 
 type PartRequest struct {
@@ -2570,7 +2570,7 @@ type PartRequest struct {
 
 func (x *PartRequest) Reset() {
 	*x = PartRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[36]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2582,7 +2582,7 @@ func (x *PartRequest) String() string {
 func (*PartRequest) ProtoMessage() {}
 
 func (x *PartRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[36]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2595,7 +2595,7 @@ func (x *PartRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartRequest.ProtoReflect.Descriptor instead.
 func (*PartRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{36}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PartRequest) GetUser() uint64 {
@@ -2613,7 +2613,7 @@ type PartResponse struct {
 
 func (x *PartResponse) Reset() {
 	*x = PartResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[37]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2625,7 +2625,7 @@ func (x *PartResponse) String() string {
 func (*PartResponse) ProtoMessage() {}
 
 func (x *PartResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[37]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2638,10 +2638,10 @@ func (x *PartResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartResponse.ProtoReflect.Descriptor instead.
 func (*PartResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{37}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{37}
 }
 
-type DropGatheringsRequest struct {
+type DropMeetupsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
 	Through       uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
@@ -2649,21 +2649,21 @@ type DropGatheringsRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DropGatheringsRequest) Reset() {
-	*x = DropGatheringsRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[38]
+func (x *DropMeetupsRequest) Reset() {
+	*x = DropMeetupsRequest{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DropGatheringsRequest) String() string {
+func (x *DropMeetupsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DropGatheringsRequest) ProtoMessage() {}
+func (*DropMeetupsRequest) ProtoMessage() {}
 
-func (x *DropGatheringsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[38]
+func (x *DropMeetupsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,46 +2674,46 @@ func (x *DropGatheringsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DropGatheringsRequest.ProtoReflect.Descriptor instead.
-func (*DropGatheringsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{38}
+// Deprecated: Use DropMeetupsRequest.ProtoReflect.Descriptor instead.
+func (*DropMeetupsRequest) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{38}
 }
 
-func (x *DropGatheringsRequest) GetFrom() uint64 {
+func (x *DropMeetupsRequest) GetFrom() uint64 {
 	if x != nil {
 		return x.From
 	}
 	return 0
 }
 
-func (x *DropGatheringsRequest) GetThrough() uint64 {
+func (x *DropMeetupsRequest) GetThrough() uint64 {
 	if x != nil {
 		return x.Through
 	}
 	return 0
 }
 
-type DropGatheringsResponse struct {
+type DropMeetupsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *DropGatheringsResponse) Reset() {
-	*x = DropGatheringsResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[39]
+func (x *DropMeetupsResponse) Reset() {
+	*x = DropMeetupsResponse{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *DropGatheringsResponse) String() string {
+func (x *DropMeetupsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*DropGatheringsResponse) ProtoMessage() {}
+func (*DropMeetupsResponse) ProtoMessage() {}
 
-func (x *DropGatheringsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[39]
+func (x *DropMeetupsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2724,22 +2724,22 @@ func (x *DropGatheringsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use DropGatheringsResponse.ProtoReflect.Descriptor instead.
-func (*DropGatheringsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{39}
+// Deprecated: Use DropMeetupsResponse.ProtoReflect.Descriptor instead.
+func (*DropMeetupsResponse) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{39}
 }
 
 type OpenCalendarRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	TribeId       uint64                 `protobuf:"varint,2,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"` // All gatherings of this tribe of the caller's; 0: what Gatherings.Mine lists.
+	TribeId       uint64                 `protobuf:"varint,2,opt,name=tribe_id,json=tribeId,proto3" json:"tribe_id,omitempty"` // All meetups of this tribe of the caller's; 0: what Meetups.Mine lists.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OpenCalendarRequest) Reset() {
 	*x = OpenCalendarRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[40]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2751,7 +2751,7 @@ func (x *OpenCalendarRequest) String() string {
 func (*OpenCalendarRequest) ProtoMessage() {}
 
 func (x *OpenCalendarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[40]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2764,7 +2764,7 @@ func (x *OpenCalendarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenCalendarRequest.ProtoReflect.Descriptor instead.
 func (*OpenCalendarRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{40}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *OpenCalendarRequest) GetRequestId() string {
@@ -2789,7 +2789,7 @@ type OpenCalendarResponse struct {
 
 func (x *OpenCalendarResponse) Reset() {
 	*x = OpenCalendarResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[41]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2801,7 +2801,7 @@ func (x *OpenCalendarResponse) String() string {
 func (*OpenCalendarResponse) ProtoMessage() {}
 
 func (x *OpenCalendarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[41]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2814,7 +2814,7 @@ func (x *OpenCalendarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenCalendarResponse.ProtoReflect.Descriptor instead.
 func (*OpenCalendarResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{41}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{41}
 }
 
 type ListCalendarsRequest struct {
@@ -2825,7 +2825,7 @@ type ListCalendarsRequest struct {
 
 func (x *ListCalendarsRequest) Reset() {
 	*x = ListCalendarsRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[42]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2837,7 +2837,7 @@ func (x *ListCalendarsRequest) String() string {
 func (*ListCalendarsRequest) ProtoMessage() {}
 
 func (x *ListCalendarsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[42]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2850,7 +2850,7 @@ func (x *ListCalendarsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCalendarsRequest.ProtoReflect.Descriptor instead.
 func (*ListCalendarsRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{42}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{42}
 }
 
 type ListCalendarsResponse struct {
@@ -2862,7 +2862,7 @@ type ListCalendarsResponse struct {
 
 func (x *ListCalendarsResponse) Reset() {
 	*x = ListCalendarsResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[43]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2874,7 +2874,7 @@ func (x *ListCalendarsResponse) String() string {
 func (*ListCalendarsResponse) ProtoMessage() {}
 
 func (x *ListCalendarsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[43]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2887,7 +2887,7 @@ func (x *ListCalendarsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCalendarsResponse.ProtoReflect.Descriptor instead.
 func (*ListCalendarsResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{43}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListCalendarsResponse) GetCalendars() []*CalendarItem {
@@ -2908,7 +2908,7 @@ type CalendarItem struct {
 
 func (x *CalendarItem) Reset() {
 	*x = CalendarItem{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[44]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2920,7 +2920,7 @@ func (x *CalendarItem) String() string {
 func (*CalendarItem) ProtoMessage() {}
 
 func (x *CalendarItem) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[44]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2933,7 +2933,7 @@ func (x *CalendarItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarItem.ProtoReflect.Descriptor instead.
 func (*CalendarItem) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{44}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CalendarItem) GetTribeId() uint64 {
@@ -2967,7 +2967,7 @@ type CloseCalendarRequest struct {
 
 func (x *CloseCalendarRequest) Reset() {
 	*x = CloseCalendarRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[45]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2979,7 +2979,7 @@ func (x *CloseCalendarRequest) String() string {
 func (*CloseCalendarRequest) ProtoMessage() {}
 
 func (x *CloseCalendarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[45]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2992,7 +2992,7 @@ func (x *CloseCalendarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseCalendarRequest.ProtoReflect.Descriptor instead.
 func (*CloseCalendarRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{45}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CloseCalendarRequest) GetRequestId() string {
@@ -3017,7 +3017,7 @@ type CloseCalendarResponse struct {
 
 func (x *CloseCalendarResponse) Reset() {
 	*x = CloseCalendarResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[46]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +3029,7 @@ func (x *CloseCalendarResponse) String() string {
 func (*CloseCalendarResponse) ProtoMessage() {}
 
 func (x *CloseCalendarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[46]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3042,7 @@ func (x *CloseCalendarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseCalendarResponse.ProtoReflect.Descriptor instead.
 func (*CloseCalendarResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{46}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{46}
 }
 
 type CalendarOwnerRequest struct {
@@ -3056,7 +3056,7 @@ type CalendarOwnerRequest struct {
 
 func (x *CalendarOwnerRequest) Reset() {
 	*x = CalendarOwnerRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[47]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3068,7 @@ func (x *CalendarOwnerRequest) String() string {
 func (*CalendarOwnerRequest) ProtoMessage() {}
 
 func (x *CalendarOwnerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[47]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +3081,7 @@ func (x *CalendarOwnerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarOwnerRequest.ProtoReflect.Descriptor instead.
 func (*CalendarOwnerRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{47}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CalendarOwnerRequest) GetUser() uint64 {
@@ -3114,7 +3114,7 @@ type CalendarOwnerResponse struct {
 
 func (x *CalendarOwnerResponse) Reset() {
 	*x = CalendarOwnerResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[48]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3126,7 +3126,7 @@ func (x *CalendarOwnerResponse) String() string {
 func (*CalendarOwnerResponse) ProtoMessage() {}
 
 func (x *CalendarOwnerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[48]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3139,7 +3139,7 @@ func (x *CalendarOwnerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarOwnerResponse.ProtoReflect.Descriptor instead.
 func (*CalendarOwnerResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{48}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CalendarOwnerResponse) GetUserId() string {
@@ -3159,7 +3159,7 @@ type ReadCalendarRequest struct {
 
 func (x *ReadCalendarRequest) Reset() {
 	*x = ReadCalendarRequest{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[49]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3171,7 +3171,7 @@ func (x *ReadCalendarRequest) String() string {
 func (*ReadCalendarRequest) ProtoMessage() {}
 
 func (x *ReadCalendarRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[49]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3184,7 +3184,7 @@ func (x *ReadCalendarRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadCalendarRequest.ProtoReflect.Descriptor instead.
 func (*ReadCalendarRequest) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{49}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReadCalendarRequest) GetTribeId() uint64 {
@@ -3210,7 +3210,7 @@ type ReadCalendarResponse struct {
 
 func (x *ReadCalendarResponse) Reset() {
 	*x = ReadCalendarResponse{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[50]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3222,7 +3222,7 @@ func (x *ReadCalendarResponse) String() string {
 func (*ReadCalendarResponse) ProtoMessage() {}
 
 func (x *ReadCalendarResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[50]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3235,7 +3235,7 @@ func (x *ReadCalendarResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadCalendarResponse.ProtoReflect.Descriptor instead.
 func (*ReadCalendarResponse) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{50}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReadCalendarResponse) GetCalendar() string {
@@ -3245,29 +3245,29 @@ func (x *ReadCalendarResponse) GetCalendar() string {
 	return ""
 }
 
-// GatheringChanged is sent when a gathering was announced, changed or called off, and when one of its dates is over. Get it again.
-type GatheringChanged struct {
+// MeetupChanged is sent when a meetup was announced, changed or called off, and when one of its dates is over. Get it again.
+type MeetupChanged struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // Seq of the post.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GatheringChanged) Reset() {
-	*x = GatheringChanged{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[51]
+func (x *MeetupChanged) Reset() {
+	*x = MeetupChanged{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GatheringChanged) String() string {
+func (x *MeetupChanged) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GatheringChanged) ProtoMessage() {}
+func (*MeetupChanged) ProtoMessage() {}
 
-func (x *GatheringChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[51]
+func (x *MeetupChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3278,12 +3278,12 @@ func (x *GatheringChanged) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GatheringChanged.ProtoReflect.Descriptor instead.
-func (*GatheringChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{51}
+// Deprecated: Use MeetupChanged.ProtoReflect.Descriptor instead.
+func (*MeetupChanged) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{51}
 }
 
-func (x *GatheringChanged) GetSeq() uint64 {
+func (x *MeetupChanged) GetSeq() uint64 {
 	if x != nil {
 		return x.Seq
 	}
@@ -3300,7 +3300,7 @@ type AttendanceChanged struct {
 
 func (x *AttendanceChanged) Reset() {
 	*x = AttendanceChanged{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[52]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3312,7 +3312,7 @@ func (x *AttendanceChanged) String() string {
 func (*AttendanceChanged) ProtoMessage() {}
 
 func (x *AttendanceChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[52]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3325,7 +3325,7 @@ func (x *AttendanceChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttendanceChanged.ProtoReflect.Descriptor instead.
 func (*AttendanceChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{52}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AttendanceChanged) GetSeq() uint64 {
@@ -3335,11 +3335,11 @@ func (x *AttendanceChanged) GetSeq() uint64 {
 	return 0
 }
 
-// A Gathering says when a gathering is, and for how many. Its words are in its post.
-type Gathering struct {
+// A Meetup says when a meetup is, and for how many. Its words are in its post.
+type Meetup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Organiser     uint32                 `protobuf:"varint,1,opt,name=organiser,proto3" json:"organiser,omitempty"` // Member number.
-	Dates         []*Gathering_Date      `protobuf:"bytes,2,rep,name=dates,proto3" json:"dates,omitempty"`
+	Dates         []*Meetup_Date         `protobuf:"bytes,2,rep,name=dates,proto3" json:"dates,omitempty"`
 	Zone          string                 `protobuf:"bytes,3,opt,name=zone,proto3" json:"zone,omitempty"`
 	Repetition    *Repetition            `protobuf:"bytes,4,opt,name=repetition,proto3" json:"repetition,omitempty"`
 	Area          string                 `protobuf:"bytes,5,opt,name=area,proto3" json:"area,omitempty"`
@@ -3352,21 +3352,21 @@ type Gathering struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Gathering) Reset() {
-	*x = Gathering{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[53]
+func (x *Meetup) Reset() {
+	*x = Meetup{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Gathering) String() string {
+func (x *Meetup) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Gathering) ProtoMessage() {}
+func (*Meetup) ProtoMessage() {}
 
-func (x *Gathering) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[53]
+func (x *Meetup) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3377,104 +3377,104 @@ func (x *Gathering) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Gathering.ProtoReflect.Descriptor instead.
-func (*Gathering) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{53}
+// Deprecated: Use Meetup.ProtoReflect.Descriptor instead.
+func (*Meetup) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{53}
 }
 
-func (x *Gathering) GetOrganiser() uint32 {
+func (x *Meetup) GetOrganiser() uint32 {
 	if x != nil {
 		return x.Organiser
 	}
 	return 0
 }
 
-func (x *Gathering) GetDates() []*Gathering_Date {
+func (x *Meetup) GetDates() []*Meetup_Date {
 	if x != nil {
 		return x.Dates
 	}
 	return nil
 }
 
-func (x *Gathering) GetZone() string {
+func (x *Meetup) GetZone() string {
 	if x != nil {
 		return x.Zone
 	}
 	return ""
 }
 
-func (x *Gathering) GetRepetition() *Repetition {
+func (x *Meetup) GetRepetition() *Repetition {
 	if x != nil {
 		return x.Repetition
 	}
 	return nil
 }
 
-func (x *Gathering) GetArea() string {
+func (x *Meetup) GetArea() string {
 	if x != nil {
 		return x.Area
 	}
 	return ""
 }
 
-func (x *Gathering) GetSeats() uint32 {
+func (x *Meetup) GetSeats() uint32 {
 	if x != nil {
 		return x.Seats
 	}
 	return 0
 }
 
-func (x *Gathering) GetGuests() uint32 {
+func (x *Meetup) GetGuests() uint32 {
 	if x != nil {
 		return x.Guests
 	}
 	return 0
 }
 
-func (x *Gathering) GetLastEndsAt() int64 {
+func (x *Meetup) GetLastEndsAt() int64 {
 	if x != nil {
 		return x.LastEndsAt
 	}
 	return 0
 }
 
-func (x *Gathering) GetRevision() uint32 {
+func (x *Meetup) GetRevision() uint32 {
 	if x != nil {
 		return x.Revision
 	}
 	return 0
 }
 
-func (x *Gathering) GetChangedAt() int64 {
+func (x *Meetup) GetChangedAt() int64 {
 	if x != nil {
 		return x.ChangedAt
 	}
 	return 0
 }
 
-// A GatheringAddress says where exactly a gathering is. It is deleted with the last answers.
-type GatheringAddress struct {
+// A MeetupAddress says where exactly a meetup is. It is deleted with the last answers.
+type MeetupAddress struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GatheringAddress) Reset() {
-	*x = GatheringAddress{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[54]
+func (x *MeetupAddress) Reset() {
+	*x = MeetupAddress{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GatheringAddress) String() string {
+func (x *MeetupAddress) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GatheringAddress) ProtoMessage() {}
+func (*MeetupAddress) ProtoMessage() {}
 
-func (x *GatheringAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[54]
+func (x *MeetupAddress) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3485,20 +3485,20 @@ func (x *GatheringAddress) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GatheringAddress.ProtoReflect.Descriptor instead.
-func (*GatheringAddress) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{54}
+// Deprecated: Use MeetupAddress.ProtoReflect.Descriptor instead.
+func (*MeetupAddress) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{54}
 }
 
-func (x *GatheringAddress) GetAddress() string {
+func (x *MeetupAddress) GetAddress() string {
 	if x != nil {
 		return x.Address
 	}
 	return ""
 }
 
-// An OpenGathering has dates that are not forgotten yet.
-type OpenGathering struct {
+// An OpenMeetup has dates that are not forgotten yet.
+type OpenMeetup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Organiser     uint32                 `protobuf:"varint,1,opt,name=organiser,proto3" json:"organiser,omitempty"`         // Member number.
 	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // Of its last date, in Unix milliseconds.
@@ -3506,21 +3506,21 @@ type OpenGathering struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OpenGathering) Reset() {
-	*x = OpenGathering{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[55]
+func (x *OpenMeetup) Reset() {
+	*x = OpenMeetup{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OpenGathering) String() string {
+func (x *OpenMeetup) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OpenGathering) ProtoMessage() {}
+func (*OpenMeetup) ProtoMessage() {}
 
-func (x *OpenGathering) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[55]
+func (x *OpenMeetup) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3531,27 +3531,27 @@ func (x *OpenGathering) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OpenGathering.ProtoReflect.Descriptor instead.
-func (*OpenGathering) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{55}
+// Deprecated: Use OpenMeetup.ProtoReflect.Descriptor instead.
+func (*OpenMeetup) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{55}
 }
 
-func (x *OpenGathering) GetOrganiser() uint32 {
+func (x *OpenMeetup) GetOrganiser() uint32 {
 	if x != nil {
 		return x.Organiser
 	}
 	return 0
 }
 
-func (x *OpenGathering) GetEndsAt() int64 {
+func (x *OpenMeetup) GetEndsAt() int64 {
 	if x != nil {
 		return x.EndsAt
 	}
 	return 0
 }
 
-// A GatheringTally counts the answers for a date.
-type GatheringTally struct {
+// A MeetupTally counts the answers for a date.
+type MeetupTally struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Going         uint32                 `protobuf:"varint,1,opt,name=going,proto3" json:"going,omitempty"` // With guests.
 	Waiting       uint32                 `protobuf:"varint,2,opt,name=waiting,proto3" json:"waiting,omitempty"`
@@ -3562,21 +3562,21 @@ type GatheringTally struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GatheringTally) Reset() {
-	*x = GatheringTally{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[56]
+func (x *MeetupTally) Reset() {
+	*x = MeetupTally{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GatheringTally) String() string {
+func (x *MeetupTally) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GatheringTally) ProtoMessage() {}
+func (*MeetupTally) ProtoMessage() {}
 
-func (x *GatheringTally) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[56]
+func (x *MeetupTally) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3587,48 +3587,48 @@ func (x *GatheringTally) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GatheringTally.ProtoReflect.Descriptor instead.
-func (*GatheringTally) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{56}
+// Deprecated: Use MeetupTally.ProtoReflect.Descriptor instead.
+func (*MeetupTally) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{56}
 }
 
-func (x *GatheringTally) GetGoing() uint32 {
+func (x *MeetupTally) GetGoing() uint32 {
 	if x != nil {
 		return x.Going
 	}
 	return 0
 }
 
-func (x *GatheringTally) GetWaiting() uint32 {
+func (x *MeetupTally) GetWaiting() uint32 {
 	if x != nil {
 		return x.Waiting
 	}
 	return 0
 }
 
-func (x *GatheringTally) GetMaybe() uint32 {
+func (x *MeetupTally) GetMaybe() uint32 {
 	if x != nil {
 		return x.Maybe
 	}
 	return 0
 }
 
-func (x *GatheringTally) GetArrived() uint32 {
+func (x *MeetupTally) GetArrived() uint32 {
 	if x != nil {
 		return x.Arrived
 	}
 	return 0
 }
 
-func (x *GatheringTally) GetLastTicket() uint64 {
+func (x *MeetupTally) GetLastTicket() uint64 {
 	if x != nil {
 		return x.LastTicket
 	}
 	return 0
 }
 
-// A GatheringAnswer is what a member is to a date.
-type GatheringAnswer struct {
+// A MeetupAnswer is what a member is to a date.
+type MeetupAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	State         Attendance_State       `protobuf:"varint,1,opt,name=state,proto3,enum=kith.v1.Attendance_State" json:"state,omitempty"`
 	Ticket        uint64                 `protobuf:"varint,2,opt,name=ticket,proto3" json:"ticket,omitempty"`
@@ -3639,21 +3639,21 @@ type GatheringAnswer struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GatheringAnswer) Reset() {
-	*x = GatheringAnswer{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[57]
+func (x *MeetupAnswer) Reset() {
+	*x = MeetupAnswer{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GatheringAnswer) String() string {
+func (x *MeetupAnswer) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GatheringAnswer) ProtoMessage() {}
+func (*MeetupAnswer) ProtoMessage() {}
 
-func (x *GatheringAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[57]
+func (x *MeetupAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3664,69 +3664,69 @@ func (x *GatheringAnswer) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GatheringAnswer.ProtoReflect.Descriptor instead.
-func (*GatheringAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{57}
+// Deprecated: Use MeetupAnswer.ProtoReflect.Descriptor instead.
+func (*MeetupAnswer) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{57}
 }
 
-func (x *GatheringAnswer) GetState() Attendance_State {
+func (x *MeetupAnswer) GetState() Attendance_State {
 	if x != nil {
 		return x.State
 	}
 	return Attendance_STATE_UNSPECIFIED
 }
 
-func (x *GatheringAnswer) GetTicket() uint64 {
+func (x *MeetupAnswer) GetTicket() uint64 {
 	if x != nil {
 		return x.Ticket
 	}
 	return 0
 }
 
-func (x *GatheringAnswer) GetGuests() uint32 {
+func (x *MeetupAnswer) GetGuests() uint32 {
 	if x != nil {
 		return x.Guests
 	}
 	return 0
 }
 
-func (x *GatheringAnswer) GetUnlisted() bool {
+func (x *MeetupAnswer) GetUnlisted() bool {
 	if x != nil {
 		return x.Unlisted
 	}
 	return false
 }
 
-func (x *GatheringAnswer) GetArrived() bool {
+func (x *MeetupAnswer) GetArrived() bool {
 	if x != nil {
 		return x.Arrived
 	}
 	return false
 }
 
-// A GatheringTicket puts the answers for a date in order. Those with the state WAITING are the waiting list.
-type GatheringTicket struct {
+// A MeetupTicket puts the answers for a date in order. Those with the state WAITING are the waiting list.
+type MeetupTicket struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        uint32                 `protobuf:"varint,1,opt,name=member,proto3" json:"member,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GatheringTicket) Reset() {
-	*x = GatheringTicket{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[58]
+func (x *MeetupTicket) Reset() {
+	*x = MeetupTicket{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GatheringTicket) String() string {
+func (x *MeetupTicket) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GatheringTicket) ProtoMessage() {}
+func (*MeetupTicket) ProtoMessage() {}
 
-func (x *GatheringTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[58]
+func (x *MeetupTicket) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3737,12 +3737,12 @@ func (x *GatheringTicket) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GatheringTicket.ProtoReflect.Descriptor instead.
-func (*GatheringTicket) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{58}
+// Deprecated: Use MeetupTicket.ProtoReflect.Descriptor instead.
+func (*MeetupTicket) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{58}
 }
 
-func (x *GatheringTicket) GetMember() uint32 {
+func (x *MeetupTicket) GetMember() uint32 {
 	if x != nil {
 		return x.Member
 	}
@@ -3760,7 +3760,7 @@ type Calendar struct {
 
 func (x *Calendar) Reset() {
 	*x = Calendar{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[59]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3772,7 +3772,7 @@ func (x *Calendar) String() string {
 func (*Calendar) ProtoMessage() {}
 
 func (x *Calendar) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[59]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3785,7 +3785,7 @@ func (x *Calendar) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calendar.ProtoReflect.Descriptor instead.
 func (*Calendar) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{59}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Calendar) GetAt() int64 {
@@ -3811,7 +3811,7 @@ type CalendarsChanged struct {
 
 func (x *CalendarsChanged) Reset() {
 	*x = CalendarsChanged{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[60]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3823,7 +3823,7 @@ func (x *CalendarsChanged) String() string {
 func (*CalendarsChanged) ProtoMessage() {}
 
 func (x *CalendarsChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[60]
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3836,34 +3836,34 @@ func (x *CalendarsChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarsChanged.ProtoReflect.Descriptor instead.
 func (*CalendarsChanged) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{60}
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{60}
 }
 
-type Gathering_Date struct {
+type Meetup_Date struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	StartsAt      int64                  `protobuf:"varint,1,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"` // Unix milliseconds.
 	EndsAt        int64                  `protobuf:"varint,2,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`       // Unix milliseconds.
 	Cancelled     bool                   `protobuf:"varint,3,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
-	Stage         Gathering_Date_Stage   `protobuf:"varint,4,opt,name=stage,proto3,enum=kith.v1.Gathering_Date_Stage" json:"stage,omitempty"`
+	Stage         Meetup_Date_Stage      `protobuf:"varint,4,opt,name=stage,proto3,enum=kith.v1.Meetup_Date_Stage" json:"stage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Gathering_Date) Reset() {
-	*x = Gathering_Date{}
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[61]
+func (x *Meetup_Date) Reset() {
+	*x = Meetup_Date{}
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Gathering_Date) String() string {
+func (x *Meetup_Date) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Gathering_Date) ProtoMessage() {}
+func (*Meetup_Date) ProtoMessage() {}
 
-func (x *Gathering_Date) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_feature_gatherings_gatherings_proto_msgTypes[61]
+func (x *Meetup_Date) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_feature_meetups_meetups_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3874,44 +3874,44 @@ func (x *Gathering_Date) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Gathering_Date.ProtoReflect.Descriptor instead.
-func (*Gathering_Date) Descriptor() ([]byte, []int) {
-	return file_actors_feature_gatherings_gatherings_proto_rawDescGZIP(), []int{53, 0}
+// Deprecated: Use Meetup_Date.ProtoReflect.Descriptor instead.
+func (*Meetup_Date) Descriptor() ([]byte, []int) {
+	return file_actors_feature_meetups_meetups_proto_rawDescGZIP(), []int{53, 0}
 }
 
-func (x *Gathering_Date) GetStartsAt() int64 {
+func (x *Meetup_Date) GetStartsAt() int64 {
 	if x != nil {
 		return x.StartsAt
 	}
 	return 0
 }
 
-func (x *Gathering_Date) GetEndsAt() int64 {
+func (x *Meetup_Date) GetEndsAt() int64 {
 	if x != nil {
 		return x.EndsAt
 	}
 	return 0
 }
 
-func (x *Gathering_Date) GetCancelled() bool {
+func (x *Meetup_Date) GetCancelled() bool {
 	if x != nil {
 		return x.Cancelled
 	}
 	return false
 }
 
-func (x *Gathering_Date) GetStage() Gathering_Date_Stage {
+func (x *Meetup_Date) GetStage() Meetup_Date_Stage {
 	if x != nil {
 		return x.Stage
 	}
-	return Gathering_Date_STAGE_UNSPECIFIED
+	return Meetup_Date_STAGE_UNSPECIFIED
 }
 
-var File_actors_feature_gatherings_gatherings_proto protoreflect.FileDescriptor
+var File_actors_feature_meetups_meetups_proto protoreflect.FileDescriptor
 
-const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
+const file_actors_feature_meetups_meetups_proto_rawDesc = "" +
 	"\n" +
-	"*actors/feature/gatherings/gatherings.proto\x12\akith.v1\x1a$actors/feature/notices/notices.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xc3\x01\n" +
+	"$actors/feature/meetups/meetups.proto\x12\akith.v1\x1a$actors/feature/notices/notices.proto\x1a&actors/feature/messages/messages.proto\x1a\x17actors/pb/options.proto\"\xc3\x01\n" +
 	"\n" +
 	"Repetition\x12/\n" +
 	"\x05every\x18\x01 \x01(\x0e2\x19.kith.v1.Repetition.EveryR\x05every\x12\x1a\n" +
@@ -3937,8 +3937,9 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\aWAITING\x10\x02\x12\t\n" +
 	"\x05MAYBE\x10\x03\x12\r\n" +
 	"\tNOT_GOING\x10\x04\x12\x0f\n" +
-	"\vTURNED_AWAY\x10\x05\"\x85\x06\n" +
-	"\rGatheringItem\x12'\n" +
+	"\vTURNED_AWAY\x10\x05\"\x82\x06\n" +
+	"\n" +
+	"MeetupItem\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04date\x18\x03 \x01(\rR\x04date\x12\x14\n" +
@@ -3972,8 +3973,8 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"may_cancel\x18\x1a \x01(\bR\tmayCancel\x12\x1a\n" +
 	"\brevision\x18\x1b \x01(\rR\brevision\x12\x1d\n" +
 	"\n" +
-	"changed_at\x18\x1c \x01(\x03R\tchangedAt\"\x95\x03\n" +
-	"\x16CreateGatheringRequest\x12'\n" +
+	"changed_at\x18\x1c \x01(\x03R\tchangedAt\"\x92\x03\n" +
+	"\x13CreateMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x14\n" +
@@ -3990,34 +3991,30 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	" \x01(\tR\aaddress\x12\x14\n" +
 	"\x05seats\x18\v \x01(\rR\x05seats\x12\x16\n" +
 	"\x06guests\x18\f \x01(\rR\x06guests\x12*\n" +
-	"\areaders\x18\r \x01(\v2\x10.kith.v1.ReadersR\areaders\"+\n" +
-	"\x17CreateGatheringResponse\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"d\n" +
-	"\x13GetGatheringRequest\x12'\n" +
+	"\areaders\x18\r \x01(\v2\x10.kith.v1.ReadersR\areaders\"(\n" +
+	"\x14CreateMeetupResponse\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"a\n" +
+	"\x10GetMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
-	"\x04date\x18\x03 \x01(\rR\x04date\"L\n" +
-	"\x14GetGatheringResponse\x124\n" +
-	"\tgathering\x18\x01 \x01(\v2\x16.kith.v1.GatheringItemR\tgathering\"\xc0\x01\n" +
-	"\x15ListGatheringsRequest\x12'\n" +
+	"\x04date\x18\x03 \x01(\rR\x04date\"@\n" +
+	"\x11GetMeetupResponse\x12+\n" +
+	"\x06meetup\x18\x01 \x01(\v2\x13.kith.v1.MeetupItemR\x06meetup\"\xbd\x01\n" +
+	"\x12ListMeetupsRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x10\n" +
 	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04mine\x18\x05 \x01(\bR\x04mine\x12\x16\n" +
 	"\x06recent\x18\x06 \x01(\bR\x06recent\x12\x12\n" +
-	"\x04once\x18\a \x01(\bR\x04once\"h\n" +
-	"\x16ListGatheringsResponse\x126\n" +
-	"\n" +
-	"gatherings\x18\x01 \x03(\v2\x16.kith.v1.GatheringItemR\n" +
-	"gatherings\x12\x16\n" +
-	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x15\n" +
-	"\x13MyGatheringsRequest\"N\n" +
-	"\x14MyGatheringsResponse\x126\n" +
-	"\n" +
-	"gatherings\x18\x01 \x03(\v2\x16.kith.v1.GatheringItemR\n" +
-	"gatherings\"\xe8\x02\n" +
-	"\x16ChangeGatheringRequest\x12'\n" +
+	"\x04once\x18\a \x01(\bR\x04once\"\\\n" +
+	"\x13ListMeetupsResponse\x12-\n" +
+	"\ameetups\x18\x01 \x03(\v2\x13.kith.v1.MeetupItemR\ameetups\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"\x12\n" +
+	"\x10MyMeetupsRequest\"B\n" +
+	"\x11MyMeetupsResponse\x12-\n" +
+	"\ameetups\x18\x01 \x03(\v2\x13.kith.v1.MeetupItemR\ameetups\"\xe5\x02\n" +
+	"\x13ChangeMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
@@ -4034,25 +4031,25 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\n" +
 	"\b_addressB\b\n" +
 	"\x06_seatsB\t\n" +
-	"\a_guests\"\x19\n" +
-	"\x17ChangeGatheringResponse\"\xb0\x01\n" +
-	"\x14MoveGatheringRequest\x12'\n" +
+	"\a_guests\"\x16\n" +
+	"\x14ChangeMeetupResponse\"\xad\x01\n" +
+	"\x11MoveMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04date\x18\x04 \x01(\rR\x04date\x12\x16\n" +
 	"\x06starts\x18\x05 \x01(\tR\x06starts\x12\x12\n" +
-	"\x04ends\x18\x06 \x01(\tR\x04ends\"\x17\n" +
-	"\x15MoveGatheringResponse\"\x86\x01\n" +
-	"\x16CancelGatheringRequest\x12'\n" +
+	"\x04ends\x18\x06 \x01(\tR\x04ends\"\x14\n" +
+	"\x12MoveMeetupResponse\"\x83\x01\n" +
+	"\x13CancelMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
 	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12\x12\n" +
-	"\x04date\x18\x04 \x01(\rR\x04date\"\x19\n" +
-	"\x17CancelGatheringResponse\"\xeb\x01\n" +
-	"\x16AnswerGatheringRequest\x12'\n" +
+	"\x04date\x18\x04 \x01(\rR\x04date\"\x16\n" +
+	"\x14CancelMeetupResponse\"\xe8\x01\n" +
+	"\x13AnswerMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
@@ -4060,17 +4057,17 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\x04date\x18\x04 \x01(\rR\x04date\x12/\n" +
 	"\x05state\x18\x05 \x01(\x0e2\x19.kith.v1.Attendance.StateR\x05state\x12\x16\n" +
 	"\x06guests\x18\x06 \x01(\rR\x06guests\x12\x1a\n" +
-	"\bunlisted\x18\a \x01(\bR\bunlisted\"B\n" +
-	"\x17AnswerGatheringResponse\x12'\n" +
-	"\x04mine\x18\x01 \x01(\v2\x13.kith.v1.AttendanceR\x04mine\"\xc6\x01\n" +
-	"\x16GatheringPeopleRequest\x12'\n" +
+	"\bunlisted\x18\a \x01(\bR\bunlisted\"?\n" +
+	"\x14AnswerMeetupResponse\x12'\n" +
+	"\x04mine\x18\x01 \x01(\v2\x13.kith.v1.AttendanceR\x04mine\"\xc3\x01\n" +
+	"\x13MeetupPeopleRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04date\x18\x03 \x01(\rR\x04date\x12/\n" +
 	"\x05state\x18\x04 \x01(\x0e2\x19.kith.v1.Attendance.StateR\x05state\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x14\n" +
-	"\x05limit\x18\x06 \x01(\rR\x05limit\"\\\n" +
-	"\x17GatheringPeopleResponse\x12)\n" +
+	"\x05limit\x18\x06 \x01(\rR\x05limit\"Y\n" +
+	"\x14MeetupPeopleResponse\x12)\n" +
 	"\x06people\x18\x01 \x03(\v2\x11.kith.v1.AttendeeR\x06people\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"U\n" +
 	"\bAttendee\x12\x17\n" +
@@ -4097,23 +4094,23 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\x0fCheckInResponse\x12\x16\n" +
 	"\x06guests\x18\x01 \x01(\rR\x06guests\x12\x14\n" +
 	"\x05again\x18\x02 \x01(\bR\x05again\x12\x17\n" +
-	"\auser_id\x18\x03 \x01(\tR\x06userId\"i\n" +
-	"\x18DownloadGatheringRequest\x12'\n" +
+	"\auser_id\x18\x03 \x01(\tR\x06userId\"f\n" +
+	"\x15DownloadMeetupRequest\x12'\n" +
 	"\x0fconversation_id\x18\x01 \x01(\x04R\x0econversationId\x12\x10\n" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\x12\x12\n" +
-	"\x04date\x18\x03 \x01(\rR\x04date\"7\n" +
-	"\x19DownloadGatheringResponse\x12\x1a\n" +
-	"\bcalendar\x18\x01 \x01(\tR\bcalendar\"Q\n" +
-	"\x16SeenAtGatheringRequest\x12\x17\n" +
+	"\x04date\x18\x03 \x01(\rR\x04date\"4\n" +
+	"\x16DownloadMeetupResponse\x12\x1a\n" +
+	"\bcalendar\x18\x01 \x01(\tR\bcalendar\"N\n" +
+	"\x13SeenAtMeetupRequest\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x1e\n" +
 	"\n" +
 	"acquainted\x18\x02 \x01(\bR\n" +
-	"acquainted\"+\n" +
-	"\x17SeenAtGatheringResponse\x12\x10\n" +
-	"\x03yes\x18\x01 \x01(\bR\x03yes\"(\n" +
-	"\x14TickGatheringRequest\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x17\n" +
-	"\x15TickGatheringResponse\"\xae\x01\n" +
+	"acquainted\"(\n" +
+	"\x14SeenAtMeetupResponse\x12\x10\n" +
+	"\x03yes\x18\x01 \x01(\bR\x03yes\"%\n" +
+	"\x11TickMeetupRequest\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x14\n" +
+	"\x12TickMeetupResponse\"\xae\x01\n" +
 	"\x13TellGatheredRequest\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05dates\x18\x02 \x03(\rR\x05dates\x12)\n" +
@@ -4121,17 +4118,17 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\x05state\x18\x04 \x01(\rR\x05state\x12\x16\n" +
 	"\x06ticket\x18\x05 \x01(\x04R\x06ticket\x12\x16\n" +
 	"\x06unseat\x18\x06 \x01(\bR\x06unseat\"\x16\n" +
-	"\x14TellGatheredResponse\"+\n" +
-	"\x17AbandonGatheringRequest\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x1a\n" +
-	"\x18AbandonGatheringResponse\"!\n" +
+	"\x14TellGatheredResponse\"(\n" +
+	"\x14AbandonMeetupRequest\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x17\n" +
+	"\x15AbandonMeetupResponse\"!\n" +
 	"\vPartRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\x04R\x04user\"\x0e\n" +
-	"\fPartResponse\"E\n" +
-	"\x15DropGatheringsRequest\x12\x12\n" +
+	"\fPartResponse\"B\n" +
+	"\x12DropMeetupsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x04R\athrough\"\x18\n" +
-	"\x16DropGatheringsResponse\"O\n" +
+	"\athrough\x18\x02 \x01(\x04R\athrough\"\x15\n" +
+	"\x13DropMeetupsResponse\"O\n" +
 	"\x13OpenCalendarRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x19\n" +
@@ -4159,14 +4156,14 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\btribe_id\x18\x01 \x01(\x04R\atribeId\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\tR\x06client\"2\n" +
 	"\x14ReadCalendarResponse\x12\x1a\n" +
-	"\bcalendar\x18\x01 \x01(\tR\bcalendar\"1\n" +
-	"\x10GatheringChanged\x12\x10\n" +
+	"\bcalendar\x18\x01 \x01(\tR\bcalendar\".\n" +
+	"\rMeetupChanged\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xb0\x05\x10\x02\x18\x01\"2\n" +
 	"\x11AttendanceChanged\x12\x10\n" +
-	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xb1\x05\x10\x03\x18\x01\"\x9e\x05\n" +
-	"\tGathering\x12\x1c\n" +
-	"\torganiser\x18\x01 \x01(\rR\torganiser\x12-\n" +
-	"\x05dates\x18\x02 \x03(\v2\x17.kith.v1.Gathering.DateR\x05dates\x12\x12\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq:\v\x92\xb5\x18\a\b\xb1\x05\x10\x03\x18\x01\"\x8f\x05\n" +
+	"\x06Meetup\x12\x1c\n" +
+	"\torganiser\x18\x01 \x01(\rR\torganiser\x12*\n" +
+	"\x05dates\x18\x02 \x03(\v2\x14.kith.v1.Meetup.DateR\x05dates\x12\x12\n" +
 	"\x04zone\x18\x03 \x01(\tR\x04zone\x123\n" +
 	"\n" +
 	"repetition\x18\x04 \x01(\v2\x13.kith.v1.RepetitionR\n" +
@@ -4179,63 +4176,63 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\brevision\x18\t \x01(\rR\brevision\x12\x1d\n" +
 	"\n" +
 	"changed_at\x18\n" +
-	" \x01(\x03R\tchangedAt\x1a\xe9\x01\n" +
+	" \x01(\x03R\tchangedAt\x1a\xe6\x01\n" +
 	"\x04Date\x12\x1b\n" +
 	"\tstarts_at\x18\x01 \x01(\x03R\bstartsAt\x12\x17\n" +
 	"\aends_at\x18\x02 \x01(\x03R\x06endsAt\x12\x1c\n" +
-	"\tcancelled\x18\x03 \x01(\bR\tcancelled\x123\n" +
-	"\x05stage\x18\x04 \x01(\x0e2\x1d.kith.v1.Gathering.Date.StageR\x05stage\"X\n" +
+	"\tcancelled\x18\x03 \x01(\bR\tcancelled\x120\n" +
+	"\x05stage\x18\x04 \x01(\x0e2\x1a.kith.v1.Meetup.Date.StageR\x05stage\"X\n" +
 	"\x05Stage\x12\x15\n" +
 	"\x11STAGE_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
 	"DAY_BEFORE\x10\x01\x12\x0f\n" +
 	"\vHOUR_BEFORE\x10\x02\x12\b\n" +
 	"\x04OVER\x10\x03\x12\r\n" +
-	"\tFORGOTTEN\x10\x04:p\x9a\xb5\x18l\b\xb8\x03\x1a4to tell people when and roughly where a gathering is*\x1dconversations/<id>/gatherings0\x03@\x01J\x01\x01X\x02j\torganiser\"\x88\x01\n" +
-	"\x10GatheringAddress\x12\x18\n" +
-	"\aaddress\x18\x01 \x01(\tR\aaddress:Z\x9a\xb5\x18V\b\xb9\x03\x1a(to tell people with a seat where to come*\x1dconversations/<id>/gatherings0\x01@\x01J\x02\x01\x02X\x02\"\x8c\x01\n" +
-	"\rOpenGathering\x12\x1c\n" +
+	"\tFORGOTTEN\x10\x04:j\x9a\xb5\x18f\b\xb8\x03\x1a1to tell people when and roughly where a meetup is*\x1aconversations/<id>/meetups0\x03@\x01J\x01\x01X\x02j\torganiser\"\x82\x01\n" +
+	"\rMeetupAddress\x12\x18\n" +
+	"\aaddress\x18\x01 \x01(\tR\aaddress:W\x9a\xb5\x18S\b\xb9\x03\x1a(to tell people with a seat where to come*\x1aconversations/<id>/meetups0\x01@\x01J\x02\x01\x02X\x02\"\x86\x01\n" +
+	"\n" +
+	"OpenMeetup\x12\x1c\n" +
 	"\torganiser\x18\x01 \x01(\rR\torganiser\x12\x17\n" +
-	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:D\x9a\xb5\x18@\b\xba\x03\x1a'to list the gatherings that are to come0\x03@\x01J\x01\x01X\x02j\torganiser\"\xc7\x01\n" +
-	"\x0eGatheringTally\x12\x14\n" +
+	"\aends_at\x18\x02 \x01(\x03R\x06endsAt:A\x9a\xb5\x18=\b\xba\x03\x1a$to list the meetups that are to come0\x03@\x01J\x01\x01X\x02j\torganiser\"\xc4\x01\n" +
+	"\vMeetupTally\x12\x14\n" +
 	"\x05going\x18\x01 \x01(\rR\x05going\x12\x18\n" +
 	"\awaiting\x18\x02 \x01(\rR\awaiting\x12\x14\n" +
 	"\x05maybe\x18\x03 \x01(\rR\x05maybe\x12\x18\n" +
 	"\aarrived\x18\x04 \x01(\rR\aarrived\x12\x1f\n" +
 	"\vlast_ticket\x18\x05 \x01(\x04R\n" +
-	"lastTicket:4\x9a\xb5\x180\b\xbb\x03\x1a\x16to give each seat once0\x03@\x01J\x02\x01\aR\x03seqR\x04dateX\x02\"\xac\x02\n" +
-	"\x0fGatheringAnswer\x12/\n" +
+	"lastTicket:4\x9a\xb5\x180\b\xbb\x03\x1a\x16to give each seat once0\x03@\x01J\x02\x01\aR\x03seqR\x04dateX\x02\"\xa5\x02\n" +
+	"\fMeetupAnswer\x12/\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x19.kith.v1.Attendance.StateR\x05state\x12\x16\n" +
 	"\x06ticket\x18\x02 \x01(\x04R\x06ticket\x12\x16\n" +
 	"\x06guests\x18\x03 \x01(\rR\x06guests\x12\x1a\n" +
 	"\bunlisted\x18\x04 \x01(\bR\bunlisted\x12\x18\n" +
-	"\aarrived\x18\x05 \x01(\bR\aarrived:\x81\x01\x9a\xb5\x18}\b\xbc\x03\x1a;to keep their seat at a gathering, and to remind them of it*\x1dconversations/<id>/attendance0\x01@\x01J\x03\x02\x01\aR\x06memberR\x03seqR\x04dateX\x02\"\x97\x01\n" +
-	"\x0fGatheringTicket\x12\x16\n" +
-	"\x06member\x18\x01 \x01(\rR\x06member:l\x9a\xb5\x18h\b\xbd\x03\x1a5to give seats in the order in which people have asked0\x03@\x01J\x04\x01\a\a\x06R\x03seqR\x04dateR\x05stateR\x06ticketX\x02j\x06member\"\x90\x01\n" +
+	"\aarrived\x18\x05 \x01(\bR\aarrived:~\x9a\xb5\x18z\b\xbc\x03\x1a8to keep their seat at a meetup, and to remind them of it*\x1dconversations/<id>/attendance0\x01@\x01J\x03\x02\x01\aR\x06memberR\x03seqR\x04dateX\x02\"\x94\x01\n" +
+	"\fMeetupTicket\x12\x16\n" +
+	"\x06member\x18\x01 \x01(\rR\x06member:l\x9a\xb5\x18h\b\xbd\x03\x1a5to give seats in the order in which people have asked0\x03@\x01J\x04\x01\a\a\x06R\x03seqR\x04dateR\x05stateR\x06ticketX\x02j\x06member\"\x8d\x01\n" +
 	"\bCalendar\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12\x1c\n" +
-	"\x06opened\x18\x02 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06opened:V\x9a\xb5\x18R\b\xbe\x03\x1a2to show their gatherings in their calendar program*\tcalendars0\x01@\x01J\x01\x06R\x05tribeX\x01\"\x1f\n" +
-	"\x10CalendarsChanged:\v\x92\xb5\x18\a\b\xb2\x05\x10\x02\x18\x012\xcc\r\n" +
-	"\n" +
-	"Gatherings\x12f\n" +
-	"\x06Create\x12\x1f.kith.v1.CreateGatheringRequest\x1a .kith.v1.CreateGatheringResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12`\n" +
-	"\x03Get\x12\x1c.kith.v1.GetGatheringRequest\x1a\x1d.kith.v1.GetGatheringResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12e\n" +
-	"\x04List\x12\x1e.kith.v1.ListGatheringsRequest\x1a\x1f.kith.v1.ListGatheringsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12P\n" +
-	"\x04Mine\x12\x1c.kith.v1.MyGatheringsRequest\x1a\x1d.kith.v1.MyGatheringsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12f\n" +
-	"\x06Change\x12\x1f.kith.v1.ChangeGatheringRequest\x1a .kith.v1.ChangeGatheringResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12`\n" +
-	"\x04Move\x12\x1d.kith.v1.MoveGatheringRequest\x1a\x1e.kith.v1.MoveGatheringResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12h\n" +
-	"\x06Cancel\x12\x1f.kith.v1.CancelGatheringRequest\x1a .kith.v1.CancelGatheringResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12f\n" +
-	"\x06Answer\x12\x1f.kith.v1.AnswerGatheringRequest\x1a .kith.v1.AnswerGatheringResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12i\n" +
-	"\x06People\x12\x1f.kith.v1.GatheringPeopleRequest\x1a .kith.v1.GatheringPeopleResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12\\\n" +
+	"\x06opened\x18\x02 \x01(\x04B\x04\xb0\xb5\x18\x01R\x06opened:S\x9a\xb5\x18O\b\xbe\x03\x1a/to show their meetups in their calendar program*\tcalendars0\x01@\x01J\x01\x06R\x05tribeX\x01\"\x1f\n" +
+	"\x10CalendarsChanged:\v\x92\xb5\x18\a\b\xb2\x05\x10\x02\x18\x012\xf5\f\n" +
+	"\aMeetups\x12`\n" +
+	"\x06Create\x12\x1c.kith.v1.CreateMeetupRequest\x1a\x1d.kith.v1.CreateMeetupResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12Z\n" +
+	"\x03Get\x12\x19.kith.v1.GetMeetupRequest\x1a\x1a.kith.v1.GetMeetupResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12_\n" +
+	"\x04List\x12\x1b.kith.v1.ListMeetupsRequest\x1a\x1c.kith.v1.ListMeetupsResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12J\n" +
+	"\x04Mine\x12\x19.kith.v1.MyMeetupsRequest\x1a\x1a.kith.v1.MyMeetupsResponse\"\v\x8a\xb5\x18\x04\b\x01@\x01\x90\x02\x01\x12`\n" +
+	"\x06Change\x12\x1c.kith.v1.ChangeMeetupRequest\x1a\x1d.kith.v1.ChangeMeetupResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12Z\n" +
+	"\x04Move\x12\x1a.kith.v1.MoveMeetupRequest\x1a\x1b.kith.v1.MoveMeetupResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12b\n" +
+	"\x06Cancel\x12\x1c.kith.v1.CancelMeetupRequest\x1a\x1d.kith.v1.CancelMeetupResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12`\n" +
+	"\x06Answer\x12\x1c.kith.v1.AnswerMeetupRequest\x1a\x1d.kith.v1.AnswerMeetupResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12c\n" +
+	"\x06People\x12\x1c.kith.v1.MeetupPeopleRequest\x1a\x1d.kith.v1.MeetupPeopleResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12\\\n" +
 	"\bTurnAway\x12\x18.kith.v1.TurnAwayRequest\x1a\x19.kith.v1.TurnAwayResponse\"\x1b\x8a\xb5\x18\x17\b\x02\x12\x0fconversation_id0\x01@\x01\x12W\n" +
-	"\aCheckIn\x12\x17.kith.v1.CheckInRequest\x1a\x18.kith.v1.CheckInResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12o\n" +
-	"\bDownload\x12!.kith.v1.DownloadGatheringRequest\x1a\".kith.v1.DownloadGatheringResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12a\n" +
-	"\x04Seen\x12\x1f.kith.v1.SeenAtGatheringRequest\x1a .kith.v1.SeenAtGatheringResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12S\n" +
-	"\x04Tick\x12\x1d.kith.v1.TickGatheringRequest\x1a\x1e.kith.v1.TickGatheringResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12X\n" +
-	"\bTellPage\x12\x1c.kith.v1.TellGatheredRequest\x1a\x1d.kith.v1.TellGatheredResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12\\\n" +
-	"\aAbandon\x12 .kith.v1.AbandonGatheringRequest\x1a!.kith.v1.AbandonGatheringResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12A\n" +
-	"\x04Part\x12\x14.kith.v1.PartRequest\x1a\x15.kith.v1.PartResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12Y\n" +
-	"\bDropPage\x12\x1e.kith.v1.DropGatheringsRequest\x1a\x1f.kith.v1.DropGatheringsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x012\xb9\x03\n" +
+	"\aCheckIn\x12\x17.kith.v1.CheckInRequest\x1a\x18.kith.v1.CheckInResponse\"\x19\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x12i\n" +
+	"\bDownload\x12\x1e.kith.v1.DownloadMeetupRequest\x1a\x1f.kith.v1.DownloadMeetupResponse\"\x1c\x8a\xb5\x18\x15\b\x02\x12\x0fconversation_id@\x01\x90\x02\x01\x12[\n" +
+	"\x04Seen\x12\x1c.kith.v1.SeenAtMeetupRequest\x1a\x1d.kith.v1.SeenAtMeetupResponse\"\x16\x8a\xb5\x18\x0f\b\x01\x12\auser_id(\x01@\x01\x90\x02\x01\x12M\n" +
+	"\x04Tick\x12\x1a.kith.v1.TickMeetupRequest\x1a\x1b.kith.v1.TickMeetupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12X\n" +
+	"\bTellPage\x12\x1c.kith.v1.TellGatheredRequest\x1a\x1d.kith.v1.TellGatheredResponse\"\x0f\x8a\xb5\x18\v\b\x02(\x010\x01@\x01\xa0\x01\x01\x12V\n" +
+	"\aAbandon\x12\x1d.kith.v1.AbandonMeetupRequest\x1a\x1e.kith.v1.AbandonMeetupResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12A\n" +
+	"\x04Part\x12\x14.kith.v1.PartRequest\x1a\x15.kith.v1.PartResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x01\x12S\n" +
+	"\bDropPage\x12\x1b.kith.v1.DropMeetupsRequest\x1a\x1c.kith.v1.DropMeetupsResponse\"\f\x8a\xb5\x18\b\b\x02(\x010\x01@\x012\xb9\x03\n" +
 	"\tCalendars\x12O\n" +
 	"\x04Open\x12\x1c.kith.v1.OpenCalendarRequest\x1a\x1d.kith.v1.OpenCalendarResponse\"\n" +
 	"\x8a\xb5\x18\x06\b\x01@\x01x\x06\x12T\n" +
@@ -4245,149 +4242,149 @@ const file_actors_feature_gatherings_gatherings_proto_rawDesc = "" +
 	"\x04Read\x12\x1c.kith.v1.ReadCalendarRequest\x1a\x1d.kith.v1.ReadCalendarResponse\"\r\x8a\xb5\x18\x06\b\x01(\x01@\x01\x90\x02\x01B\x10Z\x0ekith/actors/pbb\x06proto3"
 
 var (
-	file_actors_feature_gatherings_gatherings_proto_rawDescOnce sync.Once
-	file_actors_feature_gatherings_gatherings_proto_rawDescData []byte
+	file_actors_feature_meetups_meetups_proto_rawDescOnce sync.Once
+	file_actors_feature_meetups_meetups_proto_rawDescData []byte
 )
 
-func file_actors_feature_gatherings_gatherings_proto_rawDescGZIP() []byte {
-	file_actors_feature_gatherings_gatherings_proto_rawDescOnce.Do(func() {
-		file_actors_feature_gatherings_gatherings_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_gatherings_gatherings_proto_rawDesc), len(file_actors_feature_gatherings_gatherings_proto_rawDesc)))
+func file_actors_feature_meetups_meetups_proto_rawDescGZIP() []byte {
+	file_actors_feature_meetups_meetups_proto_rawDescOnce.Do(func() {
+		file_actors_feature_meetups_meetups_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_actors_feature_meetups_meetups_proto_rawDesc), len(file_actors_feature_meetups_meetups_proto_rawDesc)))
 	})
-	return file_actors_feature_gatherings_gatherings_proto_rawDescData
+	return file_actors_feature_meetups_meetups_proto_rawDescData
 }
 
-var file_actors_feature_gatherings_gatherings_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_actors_feature_gatherings_gatherings_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
-var file_actors_feature_gatherings_gatherings_proto_goTypes = []any{
-	(Repetition_Every)(0),             // 0: kith.v1.Repetition.Every
-	(Attendance_State)(0),             // 1: kith.v1.Attendance.State
-	(Gathering_Date_Stage)(0),         // 2: kith.v1.Gathering.Date.Stage
-	(*Repetition)(nil),                // 3: kith.v1.Repetition
-	(*Attendance)(nil),                // 4: kith.v1.Attendance
-	(*GatheringItem)(nil),             // 5: kith.v1.GatheringItem
-	(*CreateGatheringRequest)(nil),    // 6: kith.v1.CreateGatheringRequest
-	(*CreateGatheringResponse)(nil),   // 7: kith.v1.CreateGatheringResponse
-	(*GetGatheringRequest)(nil),       // 8: kith.v1.GetGatheringRequest
-	(*GetGatheringResponse)(nil),      // 9: kith.v1.GetGatheringResponse
-	(*ListGatheringsRequest)(nil),     // 10: kith.v1.ListGatheringsRequest
-	(*ListGatheringsResponse)(nil),    // 11: kith.v1.ListGatheringsResponse
-	(*MyGatheringsRequest)(nil),       // 12: kith.v1.MyGatheringsRequest
-	(*MyGatheringsResponse)(nil),      // 13: kith.v1.MyGatheringsResponse
-	(*ChangeGatheringRequest)(nil),    // 14: kith.v1.ChangeGatheringRequest
-	(*ChangeGatheringResponse)(nil),   // 15: kith.v1.ChangeGatheringResponse
-	(*MoveGatheringRequest)(nil),      // 16: kith.v1.MoveGatheringRequest
-	(*MoveGatheringResponse)(nil),     // 17: kith.v1.MoveGatheringResponse
-	(*CancelGatheringRequest)(nil),    // 18: kith.v1.CancelGatheringRequest
-	(*CancelGatheringResponse)(nil),   // 19: kith.v1.CancelGatheringResponse
-	(*AnswerGatheringRequest)(nil),    // 20: kith.v1.AnswerGatheringRequest
-	(*AnswerGatheringResponse)(nil),   // 21: kith.v1.AnswerGatheringResponse
-	(*GatheringPeopleRequest)(nil),    // 22: kith.v1.GatheringPeopleRequest
-	(*GatheringPeopleResponse)(nil),   // 23: kith.v1.GatheringPeopleResponse
-	(*Attendee)(nil),                  // 24: kith.v1.Attendee
-	(*TurnAwayRequest)(nil),           // 25: kith.v1.TurnAwayRequest
-	(*TurnAwayResponse)(nil),          // 26: kith.v1.TurnAwayResponse
-	(*CheckInRequest)(nil),            // 27: kith.v1.CheckInRequest
-	(*CheckInResponse)(nil),           // 28: kith.v1.CheckInResponse
-	(*DownloadGatheringRequest)(nil),  // 29: kith.v1.DownloadGatheringRequest
-	(*DownloadGatheringResponse)(nil), // 30: kith.v1.DownloadGatheringResponse
-	(*SeenAtGatheringRequest)(nil),    // 31: kith.v1.SeenAtGatheringRequest
-	(*SeenAtGatheringResponse)(nil),   // 32: kith.v1.SeenAtGatheringResponse
-	(*TickGatheringRequest)(nil),      // 33: kith.v1.TickGatheringRequest
-	(*TickGatheringResponse)(nil),     // 34: kith.v1.TickGatheringResponse
-	(*TellGatheredRequest)(nil),       // 35: kith.v1.TellGatheredRequest
-	(*TellGatheredResponse)(nil),      // 36: kith.v1.TellGatheredResponse
-	(*AbandonGatheringRequest)(nil),   // 37: kith.v1.AbandonGatheringRequest
-	(*AbandonGatheringResponse)(nil),  // 38: kith.v1.AbandonGatheringResponse
-	(*PartRequest)(nil),               // 39: kith.v1.PartRequest
-	(*PartResponse)(nil),              // 40: kith.v1.PartResponse
-	(*DropGatheringsRequest)(nil),     // 41: kith.v1.DropGatheringsRequest
-	(*DropGatheringsResponse)(nil),    // 42: kith.v1.DropGatheringsResponse
-	(*OpenCalendarRequest)(nil),       // 43: kith.v1.OpenCalendarRequest
-	(*OpenCalendarResponse)(nil),      // 44: kith.v1.OpenCalendarResponse
-	(*ListCalendarsRequest)(nil),      // 45: kith.v1.ListCalendarsRequest
-	(*ListCalendarsResponse)(nil),     // 46: kith.v1.ListCalendarsResponse
-	(*CalendarItem)(nil),              // 47: kith.v1.CalendarItem
-	(*CloseCalendarRequest)(nil),      // 48: kith.v1.CloseCalendarRequest
-	(*CloseCalendarResponse)(nil),     // 49: kith.v1.CloseCalendarResponse
-	(*CalendarOwnerRequest)(nil),      // 50: kith.v1.CalendarOwnerRequest
-	(*CalendarOwnerResponse)(nil),     // 51: kith.v1.CalendarOwnerResponse
-	(*ReadCalendarRequest)(nil),       // 52: kith.v1.ReadCalendarRequest
-	(*ReadCalendarResponse)(nil),      // 53: kith.v1.ReadCalendarResponse
-	(*GatheringChanged)(nil),          // 54: kith.v1.GatheringChanged
-	(*AttendanceChanged)(nil),         // 55: kith.v1.AttendanceChanged
-	(*Gathering)(nil),                 // 56: kith.v1.Gathering
-	(*GatheringAddress)(nil),          // 57: kith.v1.GatheringAddress
-	(*OpenGathering)(nil),             // 58: kith.v1.OpenGathering
-	(*GatheringTally)(nil),            // 59: kith.v1.GatheringTally
-	(*GatheringAnswer)(nil),           // 60: kith.v1.GatheringAnswer
-	(*GatheringTicket)(nil),           // 61: kith.v1.GatheringTicket
-	(*Calendar)(nil),                  // 62: kith.v1.Calendar
-	(*CalendarsChanged)(nil),          // 63: kith.v1.CalendarsChanged
-	(*Gathering_Date)(nil),            // 64: kith.v1.Gathering.Date
-	(*Readers)(nil),                   // 65: kith.v1.Readers
-	(PostNotice_Why)(0),               // 66: kith.v1.PostNotice.Why
+var file_actors_feature_meetups_meetups_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_actors_feature_meetups_meetups_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_actors_feature_meetups_meetups_proto_goTypes = []any{
+	(Repetition_Every)(0),          // 0: kith.v1.Repetition.Every
+	(Attendance_State)(0),          // 1: kith.v1.Attendance.State
+	(Meetup_Date_Stage)(0),         // 2: kith.v1.Meetup.Date.Stage
+	(*Repetition)(nil),             // 3: kith.v1.Repetition
+	(*Attendance)(nil),             // 4: kith.v1.Attendance
+	(*MeetupItem)(nil),             // 5: kith.v1.MeetupItem
+	(*CreateMeetupRequest)(nil),    // 6: kith.v1.CreateMeetupRequest
+	(*CreateMeetupResponse)(nil),   // 7: kith.v1.CreateMeetupResponse
+	(*GetMeetupRequest)(nil),       // 8: kith.v1.GetMeetupRequest
+	(*GetMeetupResponse)(nil),      // 9: kith.v1.GetMeetupResponse
+	(*ListMeetupsRequest)(nil),     // 10: kith.v1.ListMeetupsRequest
+	(*ListMeetupsResponse)(nil),    // 11: kith.v1.ListMeetupsResponse
+	(*MyMeetupsRequest)(nil),       // 12: kith.v1.MyMeetupsRequest
+	(*MyMeetupsResponse)(nil),      // 13: kith.v1.MyMeetupsResponse
+	(*ChangeMeetupRequest)(nil),    // 14: kith.v1.ChangeMeetupRequest
+	(*ChangeMeetupResponse)(nil),   // 15: kith.v1.ChangeMeetupResponse
+	(*MoveMeetupRequest)(nil),      // 16: kith.v1.MoveMeetupRequest
+	(*MoveMeetupResponse)(nil),     // 17: kith.v1.MoveMeetupResponse
+	(*CancelMeetupRequest)(nil),    // 18: kith.v1.CancelMeetupRequest
+	(*CancelMeetupResponse)(nil),   // 19: kith.v1.CancelMeetupResponse
+	(*AnswerMeetupRequest)(nil),    // 20: kith.v1.AnswerMeetupRequest
+	(*AnswerMeetupResponse)(nil),   // 21: kith.v1.AnswerMeetupResponse
+	(*MeetupPeopleRequest)(nil),    // 22: kith.v1.MeetupPeopleRequest
+	(*MeetupPeopleResponse)(nil),   // 23: kith.v1.MeetupPeopleResponse
+	(*Attendee)(nil),               // 24: kith.v1.Attendee
+	(*TurnAwayRequest)(nil),        // 25: kith.v1.TurnAwayRequest
+	(*TurnAwayResponse)(nil),       // 26: kith.v1.TurnAwayResponse
+	(*CheckInRequest)(nil),         // 27: kith.v1.CheckInRequest
+	(*CheckInResponse)(nil),        // 28: kith.v1.CheckInResponse
+	(*DownloadMeetupRequest)(nil),  // 29: kith.v1.DownloadMeetupRequest
+	(*DownloadMeetupResponse)(nil), // 30: kith.v1.DownloadMeetupResponse
+	(*SeenAtMeetupRequest)(nil),    // 31: kith.v1.SeenAtMeetupRequest
+	(*SeenAtMeetupResponse)(nil),   // 32: kith.v1.SeenAtMeetupResponse
+	(*TickMeetupRequest)(nil),      // 33: kith.v1.TickMeetupRequest
+	(*TickMeetupResponse)(nil),     // 34: kith.v1.TickMeetupResponse
+	(*TellGatheredRequest)(nil),    // 35: kith.v1.TellGatheredRequest
+	(*TellGatheredResponse)(nil),   // 36: kith.v1.TellGatheredResponse
+	(*AbandonMeetupRequest)(nil),   // 37: kith.v1.AbandonMeetupRequest
+	(*AbandonMeetupResponse)(nil),  // 38: kith.v1.AbandonMeetupResponse
+	(*PartRequest)(nil),            // 39: kith.v1.PartRequest
+	(*PartResponse)(nil),           // 40: kith.v1.PartResponse
+	(*DropMeetupsRequest)(nil),     // 41: kith.v1.DropMeetupsRequest
+	(*DropMeetupsResponse)(nil),    // 42: kith.v1.DropMeetupsResponse
+	(*OpenCalendarRequest)(nil),    // 43: kith.v1.OpenCalendarRequest
+	(*OpenCalendarResponse)(nil),   // 44: kith.v1.OpenCalendarResponse
+	(*ListCalendarsRequest)(nil),   // 45: kith.v1.ListCalendarsRequest
+	(*ListCalendarsResponse)(nil),  // 46: kith.v1.ListCalendarsResponse
+	(*CalendarItem)(nil),           // 47: kith.v1.CalendarItem
+	(*CloseCalendarRequest)(nil),   // 48: kith.v1.CloseCalendarRequest
+	(*CloseCalendarResponse)(nil),  // 49: kith.v1.CloseCalendarResponse
+	(*CalendarOwnerRequest)(nil),   // 50: kith.v1.CalendarOwnerRequest
+	(*CalendarOwnerResponse)(nil),  // 51: kith.v1.CalendarOwnerResponse
+	(*ReadCalendarRequest)(nil),    // 52: kith.v1.ReadCalendarRequest
+	(*ReadCalendarResponse)(nil),   // 53: kith.v1.ReadCalendarResponse
+	(*MeetupChanged)(nil),          // 54: kith.v1.MeetupChanged
+	(*AttendanceChanged)(nil),      // 55: kith.v1.AttendanceChanged
+	(*Meetup)(nil),                 // 56: kith.v1.Meetup
+	(*MeetupAddress)(nil),          // 57: kith.v1.MeetupAddress
+	(*OpenMeetup)(nil),             // 58: kith.v1.OpenMeetup
+	(*MeetupTally)(nil),            // 59: kith.v1.MeetupTally
+	(*MeetupAnswer)(nil),           // 60: kith.v1.MeetupAnswer
+	(*MeetupTicket)(nil),           // 61: kith.v1.MeetupTicket
+	(*Calendar)(nil),               // 62: kith.v1.Calendar
+	(*CalendarsChanged)(nil),       // 63: kith.v1.CalendarsChanged
+	(*Meetup_Date)(nil),            // 64: kith.v1.Meetup.Date
+	(*Readers)(nil),                // 65: kith.v1.Readers
+	(PostNotice_Why)(0),            // 66: kith.v1.PostNotice.Why
 }
-var file_actors_feature_gatherings_gatherings_proto_depIdxs = []int32{
+var file_actors_feature_meetups_meetups_proto_depIdxs = []int32{
 	0,  // 0: kith.v1.Repetition.every:type_name -> kith.v1.Repetition.Every
 	1,  // 1: kith.v1.Attendance.state:type_name -> kith.v1.Attendance.State
-	3,  // 2: kith.v1.GatheringItem.repetition:type_name -> kith.v1.Repetition
-	4,  // 3: kith.v1.GatheringItem.mine:type_name -> kith.v1.Attendance
-	3,  // 4: kith.v1.CreateGatheringRequest.repetition:type_name -> kith.v1.Repetition
-	65, // 5: kith.v1.CreateGatheringRequest.readers:type_name -> kith.v1.Readers
-	5,  // 6: kith.v1.GetGatheringResponse.gathering:type_name -> kith.v1.GatheringItem
-	5,  // 7: kith.v1.ListGatheringsResponse.gatherings:type_name -> kith.v1.GatheringItem
-	5,  // 8: kith.v1.MyGatheringsResponse.gatherings:type_name -> kith.v1.GatheringItem
-	1,  // 9: kith.v1.AnswerGatheringRequest.state:type_name -> kith.v1.Attendance.State
-	4,  // 10: kith.v1.AnswerGatheringResponse.mine:type_name -> kith.v1.Attendance
-	1,  // 11: kith.v1.GatheringPeopleRequest.state:type_name -> kith.v1.Attendance.State
-	24, // 12: kith.v1.GatheringPeopleResponse.people:type_name -> kith.v1.Attendee
+	3,  // 2: kith.v1.MeetupItem.repetition:type_name -> kith.v1.Repetition
+	4,  // 3: kith.v1.MeetupItem.mine:type_name -> kith.v1.Attendance
+	3,  // 4: kith.v1.CreateMeetupRequest.repetition:type_name -> kith.v1.Repetition
+	65, // 5: kith.v1.CreateMeetupRequest.readers:type_name -> kith.v1.Readers
+	5,  // 6: kith.v1.GetMeetupResponse.meetup:type_name -> kith.v1.MeetupItem
+	5,  // 7: kith.v1.ListMeetupsResponse.meetups:type_name -> kith.v1.MeetupItem
+	5,  // 8: kith.v1.MyMeetupsResponse.meetups:type_name -> kith.v1.MeetupItem
+	1,  // 9: kith.v1.AnswerMeetupRequest.state:type_name -> kith.v1.Attendance.State
+	4,  // 10: kith.v1.AnswerMeetupResponse.mine:type_name -> kith.v1.Attendance
+	1,  // 11: kith.v1.MeetupPeopleRequest.state:type_name -> kith.v1.Attendance.State
+	24, // 12: kith.v1.MeetupPeopleResponse.people:type_name -> kith.v1.Attendee
 	66, // 13: kith.v1.TellGatheredRequest.why:type_name -> kith.v1.PostNotice.Why
 	47, // 14: kith.v1.ListCalendarsResponse.calendars:type_name -> kith.v1.CalendarItem
-	64, // 15: kith.v1.Gathering.dates:type_name -> kith.v1.Gathering.Date
-	3,  // 16: kith.v1.Gathering.repetition:type_name -> kith.v1.Repetition
-	1,  // 17: kith.v1.GatheringAnswer.state:type_name -> kith.v1.Attendance.State
-	2,  // 18: kith.v1.Gathering.Date.stage:type_name -> kith.v1.Gathering.Date.Stage
-	6,  // 19: kith.v1.Gatherings.Create:input_type -> kith.v1.CreateGatheringRequest
-	8,  // 20: kith.v1.Gatherings.Get:input_type -> kith.v1.GetGatheringRequest
-	10, // 21: kith.v1.Gatherings.List:input_type -> kith.v1.ListGatheringsRequest
-	12, // 22: kith.v1.Gatherings.Mine:input_type -> kith.v1.MyGatheringsRequest
-	14, // 23: kith.v1.Gatherings.Change:input_type -> kith.v1.ChangeGatheringRequest
-	16, // 24: kith.v1.Gatherings.Move:input_type -> kith.v1.MoveGatheringRequest
-	18, // 25: kith.v1.Gatherings.Cancel:input_type -> kith.v1.CancelGatheringRequest
-	20, // 26: kith.v1.Gatherings.Answer:input_type -> kith.v1.AnswerGatheringRequest
-	22, // 27: kith.v1.Gatherings.People:input_type -> kith.v1.GatheringPeopleRequest
-	25, // 28: kith.v1.Gatherings.TurnAway:input_type -> kith.v1.TurnAwayRequest
-	27, // 29: kith.v1.Gatherings.CheckIn:input_type -> kith.v1.CheckInRequest
-	29, // 30: kith.v1.Gatherings.Download:input_type -> kith.v1.DownloadGatheringRequest
-	31, // 31: kith.v1.Gatherings.Seen:input_type -> kith.v1.SeenAtGatheringRequest
-	33, // 32: kith.v1.Gatherings.Tick:input_type -> kith.v1.TickGatheringRequest
-	35, // 33: kith.v1.Gatherings.TellPage:input_type -> kith.v1.TellGatheredRequest
-	37, // 34: kith.v1.Gatherings.Abandon:input_type -> kith.v1.AbandonGatheringRequest
-	39, // 35: kith.v1.Gatherings.Part:input_type -> kith.v1.PartRequest
-	41, // 36: kith.v1.Gatherings.DropPage:input_type -> kith.v1.DropGatheringsRequest
+	64, // 15: kith.v1.Meetup.dates:type_name -> kith.v1.Meetup.Date
+	3,  // 16: kith.v1.Meetup.repetition:type_name -> kith.v1.Repetition
+	1,  // 17: kith.v1.MeetupAnswer.state:type_name -> kith.v1.Attendance.State
+	2,  // 18: kith.v1.Meetup.Date.stage:type_name -> kith.v1.Meetup.Date.Stage
+	6,  // 19: kith.v1.Meetups.Create:input_type -> kith.v1.CreateMeetupRequest
+	8,  // 20: kith.v1.Meetups.Get:input_type -> kith.v1.GetMeetupRequest
+	10, // 21: kith.v1.Meetups.List:input_type -> kith.v1.ListMeetupsRequest
+	12, // 22: kith.v1.Meetups.Mine:input_type -> kith.v1.MyMeetupsRequest
+	14, // 23: kith.v1.Meetups.Change:input_type -> kith.v1.ChangeMeetupRequest
+	16, // 24: kith.v1.Meetups.Move:input_type -> kith.v1.MoveMeetupRequest
+	18, // 25: kith.v1.Meetups.Cancel:input_type -> kith.v1.CancelMeetupRequest
+	20, // 26: kith.v1.Meetups.Answer:input_type -> kith.v1.AnswerMeetupRequest
+	22, // 27: kith.v1.Meetups.People:input_type -> kith.v1.MeetupPeopleRequest
+	25, // 28: kith.v1.Meetups.TurnAway:input_type -> kith.v1.TurnAwayRequest
+	27, // 29: kith.v1.Meetups.CheckIn:input_type -> kith.v1.CheckInRequest
+	29, // 30: kith.v1.Meetups.Download:input_type -> kith.v1.DownloadMeetupRequest
+	31, // 31: kith.v1.Meetups.Seen:input_type -> kith.v1.SeenAtMeetupRequest
+	33, // 32: kith.v1.Meetups.Tick:input_type -> kith.v1.TickMeetupRequest
+	35, // 33: kith.v1.Meetups.TellPage:input_type -> kith.v1.TellGatheredRequest
+	37, // 34: kith.v1.Meetups.Abandon:input_type -> kith.v1.AbandonMeetupRequest
+	39, // 35: kith.v1.Meetups.Part:input_type -> kith.v1.PartRequest
+	41, // 36: kith.v1.Meetups.DropPage:input_type -> kith.v1.DropMeetupsRequest
 	43, // 37: kith.v1.Calendars.Open:input_type -> kith.v1.OpenCalendarRequest
 	45, // 38: kith.v1.Calendars.List:input_type -> kith.v1.ListCalendarsRequest
 	48, // 39: kith.v1.Calendars.Close:input_type -> kith.v1.CloseCalendarRequest
 	50, // 40: kith.v1.Calendars.Owner:input_type -> kith.v1.CalendarOwnerRequest
 	52, // 41: kith.v1.Calendars.Read:input_type -> kith.v1.ReadCalendarRequest
-	7,  // 42: kith.v1.Gatherings.Create:output_type -> kith.v1.CreateGatheringResponse
-	9,  // 43: kith.v1.Gatherings.Get:output_type -> kith.v1.GetGatheringResponse
-	11, // 44: kith.v1.Gatherings.List:output_type -> kith.v1.ListGatheringsResponse
-	13, // 45: kith.v1.Gatherings.Mine:output_type -> kith.v1.MyGatheringsResponse
-	15, // 46: kith.v1.Gatherings.Change:output_type -> kith.v1.ChangeGatheringResponse
-	17, // 47: kith.v1.Gatherings.Move:output_type -> kith.v1.MoveGatheringResponse
-	19, // 48: kith.v1.Gatherings.Cancel:output_type -> kith.v1.CancelGatheringResponse
-	21, // 49: kith.v1.Gatherings.Answer:output_type -> kith.v1.AnswerGatheringResponse
-	23, // 50: kith.v1.Gatherings.People:output_type -> kith.v1.GatheringPeopleResponse
-	26, // 51: kith.v1.Gatherings.TurnAway:output_type -> kith.v1.TurnAwayResponse
-	28, // 52: kith.v1.Gatherings.CheckIn:output_type -> kith.v1.CheckInResponse
-	30, // 53: kith.v1.Gatherings.Download:output_type -> kith.v1.DownloadGatheringResponse
-	32, // 54: kith.v1.Gatherings.Seen:output_type -> kith.v1.SeenAtGatheringResponse
-	34, // 55: kith.v1.Gatherings.Tick:output_type -> kith.v1.TickGatheringResponse
-	36, // 56: kith.v1.Gatherings.TellPage:output_type -> kith.v1.TellGatheredResponse
-	38, // 57: kith.v1.Gatherings.Abandon:output_type -> kith.v1.AbandonGatheringResponse
-	40, // 58: kith.v1.Gatherings.Part:output_type -> kith.v1.PartResponse
-	42, // 59: kith.v1.Gatherings.DropPage:output_type -> kith.v1.DropGatheringsResponse
+	7,  // 42: kith.v1.Meetups.Create:output_type -> kith.v1.CreateMeetupResponse
+	9,  // 43: kith.v1.Meetups.Get:output_type -> kith.v1.GetMeetupResponse
+	11, // 44: kith.v1.Meetups.List:output_type -> kith.v1.ListMeetupsResponse
+	13, // 45: kith.v1.Meetups.Mine:output_type -> kith.v1.MyMeetupsResponse
+	15, // 46: kith.v1.Meetups.Change:output_type -> kith.v1.ChangeMeetupResponse
+	17, // 47: kith.v1.Meetups.Move:output_type -> kith.v1.MoveMeetupResponse
+	19, // 48: kith.v1.Meetups.Cancel:output_type -> kith.v1.CancelMeetupResponse
+	21, // 49: kith.v1.Meetups.Answer:output_type -> kith.v1.AnswerMeetupResponse
+	23, // 50: kith.v1.Meetups.People:output_type -> kith.v1.MeetupPeopleResponse
+	26, // 51: kith.v1.Meetups.TurnAway:output_type -> kith.v1.TurnAwayResponse
+	28, // 52: kith.v1.Meetups.CheckIn:output_type -> kith.v1.CheckInResponse
+	30, // 53: kith.v1.Meetups.Download:output_type -> kith.v1.DownloadMeetupResponse
+	32, // 54: kith.v1.Meetups.Seen:output_type -> kith.v1.SeenAtMeetupResponse
+	34, // 55: kith.v1.Meetups.Tick:output_type -> kith.v1.TickMeetupResponse
+	36, // 56: kith.v1.Meetups.TellPage:output_type -> kith.v1.TellGatheredResponse
+	38, // 57: kith.v1.Meetups.Abandon:output_type -> kith.v1.AbandonMeetupResponse
+	40, // 58: kith.v1.Meetups.Part:output_type -> kith.v1.PartResponse
+	42, // 59: kith.v1.Meetups.DropPage:output_type -> kith.v1.DropMeetupsResponse
 	44, // 60: kith.v1.Calendars.Open:output_type -> kith.v1.OpenCalendarResponse
 	46, // 61: kith.v1.Calendars.List:output_type -> kith.v1.ListCalendarsResponse
 	49, // 62: kith.v1.Calendars.Close:output_type -> kith.v1.CloseCalendarResponse
@@ -4400,31 +4397,31 @@ var file_actors_feature_gatherings_gatherings_proto_depIdxs = []int32{
 	0,  // [0:19] is the sub-list for field type_name
 }
 
-func init() { file_actors_feature_gatherings_gatherings_proto_init() }
-func file_actors_feature_gatherings_gatherings_proto_init() {
-	if File_actors_feature_gatherings_gatherings_proto != nil {
+func init() { file_actors_feature_meetups_meetups_proto_init() }
+func file_actors_feature_meetups_meetups_proto_init() {
+	if File_actors_feature_meetups_meetups_proto != nil {
 		return
 	}
 	file_actors_feature_notices_notices_proto_init()
 	file_actors_feature_messages_messages_proto_init()
 	file_actors_pb_options_proto_init()
-	file_actors_feature_gatherings_gatherings_proto_msgTypes[11].OneofWrappers = []any{}
+	file_actors_feature_meetups_meetups_proto_msgTypes[11].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_gatherings_gatherings_proto_rawDesc), len(file_actors_feature_gatherings_gatherings_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_feature_meetups_meetups_proto_rawDesc), len(file_actors_feature_meetups_meetups_proto_rawDesc)),
 			NumEnums:      3,
 			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
-		GoTypes:           file_actors_feature_gatherings_gatherings_proto_goTypes,
-		DependencyIndexes: file_actors_feature_gatherings_gatherings_proto_depIdxs,
-		EnumInfos:         file_actors_feature_gatherings_gatherings_proto_enumTypes,
-		MessageInfos:      file_actors_feature_gatherings_gatherings_proto_msgTypes,
+		GoTypes:           file_actors_feature_meetups_meetups_proto_goTypes,
+		DependencyIndexes: file_actors_feature_meetups_meetups_proto_depIdxs,
+		EnumInfos:         file_actors_feature_meetups_meetups_proto_enumTypes,
+		MessageInfos:      file_actors_feature_meetups_meetups_proto_msgTypes,
 	}.Build()
-	File_actors_feature_gatherings_gatherings_proto = out.File
-	file_actors_feature_gatherings_gatherings_proto_goTypes = nil
-	file_actors_feature_gatherings_gatherings_proto_depIdxs = nil
+	File_actors_feature_meetups_meetups_proto = out.File
+	file_actors_feature_meetups_meetups_proto_goTypes = nil
+	file_actors_feature_meetups_meetups_proto_depIdxs = nil
 }

@@ -28,7 +28,7 @@ const (
 	PostNotice_COMMENTED       PostNotice_Why = 1 // On the user's post.
 	PostNotice_REPLIED         PostNotice_Why = 2 // To the user's comment.
 	PostNotice_MENTIONED       PostNotice_Why = 3 // In the post or in a comment.
-	// The post is a gathering for which the user has answered.
+	// The post is a meetup for which the user has answered.
 	PostNotice_SEATED        PostNotice_Why = 4 // They have moved up from the waiting list.
 	PostNotice_TURNED_AWAY   PostNotice_Why = 5 // By the organiser.
 	PostNotice_RESCHEDULED   PostNotice_Why = 6 // Its time or its place has changed.
@@ -475,7 +475,7 @@ func (x *ActivityChanged) GetNotice() *PostNotice {
 }
 
 // A PostNotice says that something at a post, or in a tribe, concerns the user. It names nobody: read the post and its comments.
-// There is one for each post, each date of a gathering, and each thing that can happen to a tribe.
+// There is one for each post, each date of a meetup, and each thing that can happen to a tribe.
 type PostNotice struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	ConversationId uint64                 `protobuf:"varint,1,opt,name=conversation_id,json=conversationId,proto3" json:"conversation_id,omitempty"` // Of the tribe or the page.
@@ -483,7 +483,7 @@ type PostNotice struct {
 	Why            PostNotice_Why         `protobuf:"varint,3,opt,name=why,proto3,enum=kith.v1.PostNotice_Why" json:"why,omitempty"`
 	At             int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds.
 	Unread         bool                   `protobuf:"varint,5,opt,name=unread,proto3" json:"unread,omitempty"`
-	Date           uint32                 `protobuf:"varint,6,opt,name=date,proto3" json:"date,omitempty"`           // Of the gathering; 0: it is about none.
+	Date           uint32                 `protobuf:"varint,6,opt,name=date,proto3" json:"date,omitempty"`           // Of the meetup; 0: it is about none.
 	Comment        uint64                 `protobuf:"varint,7,opt,name=comment,proto3" json:"comment,omitempty"`     // Seq of the comment in its thread; 0: it is about none.
 	Withdrawn      bool                   `protobuf:"varint,8,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // Its causes are gone, and List leaves it out.
 	// Only the server has these.

@@ -181,7 +181,7 @@ func (d *driver) about(method string) []*talk {
 			return !t.group
 		case "Channels":
 			return !t.channel
-		case "Tribes", "Reports", "Gatherings":
+		case "Tribes", "Reports", "Meetups":
 			return !t.forum.tribe
 		case "Posts", "Comments", "Favourites", "Browsing":
 			return !t.hasPosts()

@@ -29,7 +29,7 @@ func (d *driver) erase(steps int) {
 		messages := policy.KeyOf("account_delete_messages").Value(w.policies[name]).(bool)
 		d.confide(who, messages)
 		d.confideReports(who, messages)
-		d.confideGatherings(who)
+		d.confideMeetups(who)
 		d.confideFile(who)
 		all, growing = append(all, who), append(growing, d.confideQuestions(who))
 	}

@@ -17,14 +17,14 @@ import (
 	"kith/actors/pb"
 )
 
-// The oracle gives out the seats of gatherings itself, from what people have asked for, and checks each notice that somebody has
+// The oracle gives out the seats of meetups itself, from what people have asked for, and checks each notice that somebody has
 // moved up. Only the times of dates are read from rows: dates_test.go is about them.
 
-// A gathering is what the oracle knows about one.
-type gathering struct {
+// A meetup is what the oracle knows about one.
+type meetup struct {
 	seats, guests      uint32
 	title, description string
-	dates              []*pb.Gathering_Date
+	dates              []*pb.Meetup_Date
 	lists              map[uint32][]*comer // by date, in the order of the answers
 	rushes             int                 // how often the driver has sent everybody there
 	over               map[uint32]bool     // dates that have ended at some time, whatever the clock says now
@@ -57,20 +57,20 @@ func (o *oracle) gathered(ref entity.Ref, j *host.Job, now time.Time, out *entit
 		}
 		t.dated(writes, now)
 		for _, n := range seated {
-			if g := t.forum.gatherings[n.Seq]; g != nil && !g.over[n.Date] && !g.movesUp(n.Date, n.UserId) {
-				o.w.fail("%s: %s moves up in gathering %d, although others come first or there is no room", ref, n.UserId, n.Seq)
+			if g := t.forum.meetups[n.Seq]; g != nil && !g.over[n.Date] && !g.movesUp(n.Date, n.UserId) {
+				o.w.fail("%s: %s moves up in meetup %d, although others come first or there is no room", ref, n.UserId, n.Seq)
 			}
 		}
-		if answered, ok := reply.(*pb.AnswerGatheringResponse); ok && c != nil {
-			req := c.Req.(*pb.AnswerGatheringRequest)
-			if problem := t.forum.gatherings[req.Seq].wrongAttendance(max(1, req.Date), c.Caller.User, answered.Mine); problem != "" {
-				o.w.fail("%s: the answer of %s for gathering %d: %s", ref, c.Caller.User, req.Seq, problem)
+		if answered, ok := reply.(*pb.AnswerMeetupResponse); ok && c != nil {
+			req := c.Req.(*pb.AnswerMeetupRequest)
+			if problem := t.forum.meetups[req.Seq].wrongAttendance(max(1, req.Date), c.Caller.User, answered.Mine); problem != "" {
+				o.w.fail("%s: the answer of %s for meetup %d: %s", ref, c.Caller.User, req.Seq, problem)
 			}
 		}
-		for _, seq := range slices.Sorted(maps.Keys(t.forum.gatherings)) {
-			g := t.forum.gatherings[seq]
+		for _, seq := range slices.Sorted(maps.Keys(t.forum.meetups)) {
+			g := t.forum.meetups[seq]
 			if slices.ContainsFunc(slices.Collect(maps.Keys(g.lists)), func(date uint32) bool { return g.comes(date) && !g.fits(date, 0) }) {
-				o.w.fail("%s: gathering %d has given out more than its %d seats", ref, seq, g.seats)
+				o.w.fail("%s: meetup %d has given out more than its %d seats", ref, seq, g.seats)
 			}
 		}
 	}
@@ -78,28 +78,28 @@ func (o *oracle) gathered(ref entity.Ref, j *host.Job, now time.Time, out *entit
 
 // organised learns from a command.
 func (t *talk) organised(c *entity.Call, reply proto.Message) {
-	all := t.forum.gatherings
+	all := t.forum.meetups
 	switch req := c.Req.(type) {
-	case *pb.CreateGatheringRequest:
-		all[reply.(*pb.CreateGatheringResponse).Seq] = &gathering{
+	case *pb.CreateMeetupRequest:
+		all[reply.(*pb.CreateMeetupResponse).Seq] = &meetup{
 			seats: req.Seats, guests: req.Guests, title: req.Title, description: req.Description, lists: map[uint32][]*comer{}, over: map[uint32]bool{},
 		}
-	case *pb.ChangeGatheringRequest:
+	case *pb.ChangeMeetupRequest:
 		g := all[req.Seq]
 		g.seats, g.guests = *cmp.Or(req.Seats, &g.seats), *cmp.Or(req.Guests, &g.guests)
 		g.title, g.description = *cmp.Or(req.Title, &g.title), *cmp.Or(req.Description, &g.description)
 		t.said[req.Seq].content = &pb.Content{Type: &pb.Content_Text{Text: &pb.Text{
 			Text:     strings.TrimSpace(g.title + "\n" + g.description),
-			Entities: []*pb.TextEntity{{Type: "gathering", Length: uint32(len(utf16.Encode([]rune(g.title))))}},
+			Entities: []*pb.TextEntity{{Type: "meetup", Length: uint32(len(utf16.Encode([]rune(g.title))))}},
 		}}}
-	case *pb.AnswerGatheringRequest:
+	case *pb.AnswerMeetupRequest:
 		all[req.Seq].answered(max(1, req.Date), c.Caller.User, req)
 	case *pb.TurnAwayRequest:
 		all[req.Seq].answered(max(1, req.Date), req.UserId, nil)
 	}
 }
 
-func (g *gathering) answered(date uint32, user string, req *pb.AnswerGatheringRequest) {
+func (g *meetup) answered(date uint32, user string, req *pb.AnswerMeetupRequest) {
 	switch own := g.find(date, user); {
 	case req.GetState() != pb.Attendance_GOING:
 		g.lists[date] = slices.DeleteFunc(g.lists[date], func(c *comer) bool { return c == own })
@@ -110,20 +110,20 @@ func (g *gathering) answered(date uint32, user string, req *pb.AnswerGatheringRe
 	}
 }
 
-// dated learns the dates, and forgets those that are over, gatherings that are gone, and people who have left.
+// dated learns the dates, and forgets those that are over, meetups that are gone, and people who have left.
 func (t *talk) dated(writes []entity.Write, now time.Time) {
 	for _, w := range writes {
-		row := &pb.Gathering{}
-		if table, _ := t.oracle.w.reg.TableOf(w.Key); table == "Gathering" && w.End == nil && w.Val != nil && row.UnmarshalVT(w.Val) == nil {
-			if g := t.forum.gatherings[binary.BigEndian.Uint64(w.Key[len(w.Key)-8:])]; g != nil {
+		row := &pb.Meetup{}
+		if table, _ := t.oracle.w.reg.TableOf(w.Key); table == "Meetup" && w.End == nil && w.Val != nil && row.UnmarshalVT(w.Val) == nil {
+			if g := t.forum.meetups[binary.BigEndian.Uint64(w.Key[len(w.Key)-8:])]; g != nil {
 				g.dates = row.Dates
 			}
-		} else if table == "GatheringAnswer" && w.End == nil && w.Val == nil {
+		} else if table == "MeetupAnswer" && w.End == nil && w.Val == nil {
 			t.dropped(w.Key)
 		}
 	}
-	maps.DeleteFunc(t.forum.gatherings, func(seq uint64, _ *gathering) bool { return !t.stands(seq) })
-	for seq, g := range t.forum.gatherings {
+	maps.DeleteFunc(t.forum.meetups, func(seq uint64, _ *meetup) bool { return !t.stands(seq) })
+	for seq, g := range t.forum.meetups {
 		for i, d := range g.dates {
 			date := uint32(i + 1)
 			g.over[date] = g.over[date] || d.EndsAt <= now.UnixMilli()
@@ -135,7 +135,7 @@ func (t *talk) dated(writes []entity.Write, now time.Time) {
 	}
 }
 
-// mayCome reports whether somebody can have a seat. A moderator reads a gathering past a block, but cannot.
+// mayCome reports whether somebody can have a seat. A moderator reads a meetup past a block, but cannot.
 func (t *talk) mayCome(user string, seq uint64) bool {
 	return t.reads(user, seq) && t.oracle.lets(t.ref.Tenant, t.said[seq].by, user, false)
 }
@@ -143,8 +143,8 @@ func (t *talk) mayCome(user string, seq uint64) bool {
 // dropped learns that an answer was deleted. Somebody who may not come any more can lose theirs at any time.
 func (t *talk) dropped(row []byte) {
 	const keyBytes = 4 + 8 + 4
-	key, _ := pb.GatheringAnswerKey{}.TakeFrom(row[len(row)-keyBytes:])
-	if g := t.forum.gatherings[key.Seq]; g != nil {
+	key, _ := pb.MeetupAnswerKey{}.TakeFrom(row[len(row)-keyBytes:])
+	if g := t.forum.meetups[key.Seq]; g != nil {
 		g.lists[key.Date] = slices.DeleteFunc(g.lists[key.Date], func(c *comer) bool {
 			return t.numbers[c.user] == key.Member && (c.wasShut || !t.mayCome(c.user, key.Seq))
 		})
@@ -152,7 +152,7 @@ func (t *talk) dropped(row []byte) {
 }
 
 // movesUp gives somebody a seat, and reports whether it was their turn.
-func (g *gathering) movesUp(date uint32, user string) bool {
+func (g *meetup) movesUp(date uint32, user string) bool {
 	next := g.due(date)
 	if next == nil || next.user != user {
 		return false
@@ -162,20 +162,20 @@ func (g *gathering) movesUp(date uint32, user string) bool {
 }
 
 // due returns the first who waits if there is room for them.
-func (g *gathering) due(date uint32) *comer {
+func (g *meetup) due(date uint32) *comer {
 	if all := g.waiting(date); len(all) > 0 && g.fits(date, 1+min(all[0].guests, g.guests)) {
 		return all[0]
 	}
 	return nil
 }
 
-func (g *gathering) comes(date uint32) bool { return !g.over[date] && !g.dates[date-1].Cancelled }
+func (g *meetup) comes(date uint32) bool { return !g.over[date] && !g.dates[date-1].Cancelled }
 
-func (g *gathering) fits(date, more uint32) bool {
+func (g *meetup) fits(date, more uint32) bool {
 	return g.seats == 0 || g.taken(date)+more <= g.seats
 }
 
-func (g *gathering) taken(date uint32) (seats uint32) {
+func (g *meetup) taken(date uint32) (seats uint32) {
 	for _, c := range g.lists[date] {
 		if !c.waits {
 			seats += 1 + c.guests
@@ -184,18 +184,18 @@ func (g *gathering) taken(date uint32) (seats uint32) {
 	return seats
 }
 
-func (g *gathering) waiting(date uint32) []*comer {
+func (g *meetup) waiting(date uint32) []*comer {
 	return slices.DeleteFunc(slices.Clone(g.lists[date]), func(c *comer) bool { return !c.waits })
 }
 
-func (g *gathering) find(date uint32, user string) *comer {
+func (g *meetup) find(date uint32, user string) *comer {
 	if i := slices.IndexFunc(g.lists[date], func(c *comer) bool { return c.user == user }); i >= 0 {
 		return g.lists[date][i]
 	}
 	return nil
 }
 
-func (g *gathering) wrongAttendance(date uint32, user string, got *pb.Attendance) string {
+func (g *meetup) wrongAttendance(date uint32, user string, got *pb.Attendance) string {
 	own := g.find(date, user)
 	seated, place := own != nil && !own.waits, uint32(slices.Index(g.waiting(date), own)+1)
 	if !g.over[date] && (seated != (got.GetState() == pb.Attendance_GOING) || place != got.GetPlace()) {
@@ -204,14 +204,14 @@ func (g *gathering) wrongAttendance(date uint32, user string, got *pb.Attendance
 	return ""
 }
 
-// wrongGatherings describes the error in dates that were returned to a user, or returns "".
-func (o *oracle) wrongGatherings(who entity.Caller, items ...*pb.GatheringItem) string {
+// wrongMeetups describes the error in dates that were returned to a user, or returns "".
+func (o *oracle) wrongMeetups(who entity.Caller, items ...*pb.MeetupItem) string {
 	for _, item := range items {
 		t := o.talk(entity.Conversation(who.Tenant, item.ConversationId))
 		if !t.reads(who.User, item.Seq) {
-			return fmt.Sprintf("it has gathering %d, which they may not read", item.Seq)
+			return fmt.Sprintf("it has meetup %d, which they may not read", item.Seq)
 		}
-		g, organises := t.forum.gatherings[item.Seq], t.said[item.Seq].by == who.User && t.present(who.User)
+		g, organises := t.forum.meetups[item.Seq], t.said[item.Seq].by == who.User && t.present(who.User)
 		switch own := g.find(item.Date, who.User); {
 		case g.over[item.Date] || t.dissolved != 0:
 		case item.Address != "" && !organises && (own == nil || own.waits):
@@ -229,22 +229,22 @@ func (o *oracle) wrongGatherings(who entity.Caller, items ...*pb.GatheringItem) 
 
 // compareSeats checks, when all timers have run, that nobody waits for a seat that is free.
 func (t *talk) compareSeats() {
-	for _, seq := range slices.Sorted(maps.Keys(t.forum.gatherings)) {
-		g := t.forum.gatherings[seq]
+	for _, seq := range slices.Sorted(maps.Keys(t.forum.meetups)) {
+		g := t.forum.meetups[seq]
 		for i, d := range g.dates {
 			if date := uint32(i + 1); g.comes(date) && d.EndsAt > t.oracle.w.core.Now().UnixMilli() && g.due(date) != nil {
-				t.oracle.w.fail("%s: at the end %s still waits for a free seat of gathering %d", t.ref, g.due(date).user, seq)
+				t.oracle.w.fail("%s: at the end %s still waits for a free seat of meetup %d", t.ref, g.due(date).user, seq)
 			}
 		}
 	}
 }
 
-// organise plans that somebody announces a gathering with few seats.
+// organise plans that somebody announces a meetup with few seats.
 func (d *driver) organise() {
-	if !d.choose(slices.DeleteFunc(d.about("Tribes."), func(t *talk) bool { return len(t.forum.gatherings) > 1 })) {
+	if !d.choose(slices.DeleteFunc(d.about("Tribes."), func(t *talk) bool { return len(t.forum.meetups) > 1 })) {
 		return
 	}
-	req := d.gathering(d.talk.ref.ID, "The pier")
+	req := d.meetup(d.talk.ref.ID, "The pier")
 	if d.one(3) {
 		req.Repetition = &pb.Repetition{Every: pb.Repetition_DAY, Times: 2}
 	}
@@ -255,11 +255,11 @@ func (d *driver) organise() {
 	d.pause()
 }
 
-// gathering returns one that ends during the simulation, or has a reminder in it, or neither.
-func (d *driver) gathering(tribe uint64, address string) *pb.CreateGatheringRequest {
+// meetup returns one that ends during the simulation, or has a reminder in it, or neither.
+func (d *driver) meetup(tribe uint64, address string) *pb.CreateMeetupRequest {
 	starts := d.w.core.Now().UTC().Add([]time.Duration{time.Minute, 62 * time.Minute, 24*time.Hour + 2*time.Minute, 900 * time.Hour}[d.w.rng.IntN(4)])
 	seats := 1 + d.w.rng.Uint32N(2)
-	return &pb.CreateGatheringRequest{
+	return &pb.CreateMeetupRequest{
 		RequestId: d.text("request_id"), ConversationId: tribe, Title: "Picnic", Address: address, Seats: seats, Guests: d.w.rng.Uint32N(seats),
 		Zone: "UTC", Starts: localTime(starts), Ends: localTime(starts.Add(3 * time.Minute)),
 	}
@@ -274,36 +274,36 @@ func (d *driver) rush() {
 	}
 	t := d.talk
 	id, seq, all := t.ref.ID, t.unrushed(), d.shuffled()
-	t.forum.gatherings[seq].rushes++
+	t.forum.meetups[seq].rushes++
 	for _, user := range all {
 		if !t.present(user) {
 			d.plan(user, "Groups.Join", &pb.JoinRequest{ConversationId: id})
 		}
-		d.planOneOf(user, &pb.AnswerGatheringRequest{ConversationId: id, Seq: seq, State: pb.Attendance_GOING, Guests: d.w.rng.Uint32N(4) / 3})
+		d.planOneOf(user, &pb.AnswerMeetupRequest{ConversationId: id, Seq: seq, State: pb.Attendance_GOING, Guests: d.w.rng.Uint32N(4) / 3})
 	}
 	d.pause()
 	d.planOneOf(all[0],
-		&pb.AnswerGatheringRequest{ConversationId: id, Seq: seq, State: pb.Attendance_NOT_GOING}, &pb.AnswerGatheringRequest{ConversationId: id, Seq: seq},
-		&pb.AnswerGatheringRequest{ConversationId: id, Seq: seq, State: pb.Attendance_MAYBE}, &pb.LeaveRequest{ConversationId: id})
-	later := d.gathering(id, "")
+		&pb.AnswerMeetupRequest{ConversationId: id, Seq: seq, State: pb.Attendance_NOT_GOING}, &pb.AnswerMeetupRequest{ConversationId: id, Seq: seq},
+		&pb.AnswerMeetupRequest{ConversationId: id, Seq: seq, State: pb.Attendance_MAYBE}, &pb.LeaveRequest{ConversationId: id})
+	later := d.meetup(id, "")
 	d.planOneOf(t.said[seq].by,
-		&pb.ChangeGatheringRequest{ConversationId: id, Seq: seq, Seats: proto.Uint32(d.w.rng.Uint32N(5)), Guests: proto.Uint32(0)},
-		&pb.ChangeGatheringRequest{ConversationId: id, Seq: seq, Seats: proto.Uint32(2 + d.w.rng.Uint32N(2)), Address: proto.String("The bridge")},
+		&pb.ChangeMeetupRequest{ConversationId: id, Seq: seq, Seats: proto.Uint32(d.w.rng.Uint32N(5)), Guests: proto.Uint32(0)},
+		&pb.ChangeMeetupRequest{ConversationId: id, Seq: seq, Seats: proto.Uint32(2 + d.w.rng.Uint32N(2)), Address: proto.String("The bridge")},
 		&pb.TurnAwayRequest{ConversationId: id, Seq: seq, UserId: all[1]}, &pb.CheckInRequest{ConversationId: id, Seq: seq, UserId: all[1]},
-		&pb.MoveGatheringRequest{ConversationId: id, Seq: seq, Starts: later.Starts, Ends: later.Ends})
+		&pb.MoveMeetupRequest{ConversationId: id, Seq: seq, Starts: later.Starts, Ends: later.Ends})
 	d.pause()
 	for _, user := range all[1:] {
-		d.planOneOf(user, &pb.GetGatheringRequest{ConversationId: id, Seq: seq}, &pb.ListGatheringsRequest{ConversationId: id}, &pb.MyGatheringsRequest{})
+		d.planOneOf(user, &pb.GetMeetupRequest{ConversationId: id, Seq: seq}, &pb.ListMeetupsRequest{ConversationId: id}, &pb.MyMeetupsRequest{})
 	}
-	d.planOneOf(all[1], &pb.GatheringPeopleRequest{ConversationId: id, Seq: seq}, &pb.DownloadGatheringRequest{ConversationId: id, Seq: seq})
+	d.planOneOf(all[1], &pb.MeetupPeopleRequest{ConversationId: id, Seq: seq}, &pb.DownloadMeetupRequest{ConversationId: id, Seq: seq})
 	if d.one(8) {
-		d.planOneOf(t.said[seq].by, &pb.CancelGatheringRequest{ConversationId: id, Seq: seq, Date: d.w.rng.Uint32N(2)})
+		d.planOneOf(t.said[seq].by, &pb.CancelMeetupRequest{ConversationId: id, Seq: seq, Date: d.w.rng.Uint32N(2)})
 	}
 }
 
-// unrushed returns the seq of the last gathering to which the driver has not sent everybody twice, or 0.
+// unrushed returns the seq of the last meetup to which the driver has not sent everybody twice, or 0.
 func (t *talk) unrushed() (last uint64) {
-	for seq, g := range t.forum.gatherings {
+	for seq, g := range t.forum.meetups {
 		if g.rushes < 2 {
 			last = max(last, seq)
 		}
@@ -311,17 +311,17 @@ func (t *talk) unrushed() (last uint64) {
 	return last
 }
 
-// confideGatherings makes somebody announce gatherings with the canary as their address, and take a seat at those of others.
-func (d *driver) confideGatherings(who entity.Caller) {
+// confideMeetups makes somebody announce meetups with the canary as their address, and take a seat at those of others.
+func (d *driver) confideMeetups(who entity.Caller) {
 	d.submit(who, "Calendars.Open", &pb.OpenCalendarRequest{})
 	for _, t := range d.about("Tribes.") {
 		if t.ref.Tenant != who.Tenant {
 			continue
 		}
-		d.submit(who, "Gatherings.Create", d.gathering(t.ref.ID, canary))
-		for _, seq := range slices.Sorted(maps.Keys(t.forum.gatherings)) {
-			d.submit(who, "Gatherings.Answer", &pb.AnswerGatheringRequest{ConversationId: t.ref.ID, Seq: seq, State: pb.Attendance_GOING})
-			d.submit(t.as(t.said[seq].by), "Gatherings.CheckIn", &pb.CheckInRequest{ConversationId: t.ref.ID, Seq: seq, UserId: who.User})
+		d.submit(who, "Meetups.Create", d.meetup(t.ref.ID, canary))
+		for _, seq := range slices.Sorted(maps.Keys(t.forum.meetups)) {
+			d.submit(who, "Meetups.Answer", &pb.AnswerMeetupRequest{ConversationId: t.ref.ID, Seq: seq, State: pb.Attendance_GOING})
+			d.submit(t.as(t.said[seq].by), "Meetups.CheckIn", &pb.CheckInRequest{ConversationId: t.ref.ID, Seq: seq, UserId: who.User})
 		}
 	}
 	d.w.settle()

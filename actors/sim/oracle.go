@@ -396,10 +396,10 @@ func (o *oracle) answer(c *entity.Call, res entity.Result) {
 		problem = o.wrongFed(c, reply.Posts)
 	case *pb.DiscoverResponse:
 		problem = o.wrongFound(c, reply.Found)
-	case *pb.GetGatheringResponse:
-		problem = o.wrongGatherings(c.Caller, reply.Gathering)
-	case interface{ GetGatherings() []*pb.GatheringItem }:
-		problem = o.wrongGatherings(c.Caller, reply.GetGatherings()...)
+	case *pb.GetMeetupResponse:
+		problem = o.wrongMeetups(c.Caller, reply.Meetup)
+	case interface{ GetMeetups() []*pb.MeetupItem }:
+		problem = o.wrongMeetups(c.Caller, reply.GetMeetups()...)
 	case *pb.LiveNowResponse:
 		problem = o.talk(c.To).wrongLive(c.Caller.User, reply)
 	case *pb.ReadPassagesResponse, *pb.AnswerTextResponse, *pb.AnsweringResponse:

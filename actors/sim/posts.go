@@ -30,9 +30,9 @@ type forum struct {
 	wasVeiled  map[uint64]bool        // posts of a page that were for fewer at some time
 	cases      []uint64               // ids of all that were reported
 
-	widened    map[uint64]uint32     // of posts or comments, by seq
-	barred     map[uint64]bool       // by user number
-	gatherings map[uint64]*gathering // by seq
+	widened map[uint64]uint32  // of posts or comments, by seq
+	barred  map[uint64]bool    // by user number
+	meetups map[uint64]*meetup // by seq
 
 	under *talk             // the tribe of a group, or the tribe or page of a thread
 	post  uint64            // 0: it is no thread
@@ -42,7 +42,7 @@ type forum struct {
 func newForum() forum {
 	return forum{
 		readers: map[uint64]*pb.Readers{}, wasVeiled: map[uint64]bool{}, widened: map[uint64]uint32{},
-		barred: map[uint64]bool{}, wrote: map[string]uint64{}, gatherings: map[uint64]*gathering{},
+		barred: map[uint64]bool{}, wrote: map[string]uint64{}, meetups: map[uint64]*meetup{},
 	}
 }
 
@@ -106,8 +106,8 @@ func (o *oracle) asked(c *entity.Call, reply proto.Message) {
 		address(reply.(*pb.SendResponse).Seq, req.Readers)
 	case *pb.CreatePollRequest:
 		address(reply.(*pb.CreatePollResponse).Seq, req.Readers)
-	case *pb.CreateGatheringRequest:
-		address(reply.(*pb.CreateGatheringResponse).Seq, req.Readers)
+	case *pb.CreateMeetupRequest:
+		address(reply.(*pb.CreateMeetupResponse).Seq, req.Readers)
 	case *pb.CreateAlbumRequest:
 		address(reply.(*pb.CreateAlbumResponse).Seq, req.Readers)
 	case *pb.ChangeAlbumRequest:

@@ -20,7 +20,7 @@ var PostNotices = entity.TableBy[pb.PostNoticeKey]()
 // Reminders has the messages of which the user wants to be reminded. Only the feature reminders writes them.
 var Reminders = entity.TableBy[pb.ReminderKey]()
 
-// NoticeKey returns the key of a notice. Each date of a gathering has its own, and so has each thing that can happen to a tribe: they
+// NoticeKey returns the key of a notice. Each date of a meetup has its own, and so has each thing that can happen to a tribe: they
 // are in the bits that no seq uses.
 func NoticeKey(n *pb.PostNotice) pb.PostNoticeKey {
 	which := uint64(n.Date)

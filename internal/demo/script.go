@@ -78,7 +78,7 @@ type Line struct {
 	Comments  []Line  // on a post
 	Public    bool    // a post is for everybody
 	Images    []Line  // make a post an album, with Text as its title; each has a scene as its Photo
-	Meetup    *Meetup // makes a post a gathering, with Text as its title
+	Meetup    *Meetup // makes a post a meetup, with Text as its title
 }
 
 // Meetup is an upcoming meetup.

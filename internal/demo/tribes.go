@@ -15,12 +15,12 @@ import (
 	"kith/geo"
 )
 
-// The tribes are at home by the harbour of Sai Kung, until the town moves to a visitor. Their gatherings stay there.
+// The tribes are at home by the harbour of Sai Kung, until the town moves to a visitor. Their meetups stay there.
 var harbour = geo.Point{Lat: 22.381, Lng: 114.274}
 
 const (
 	harbourZone = "Asia/Hong_Kong"
-	// The resolutions of the home of a tribe, and of the area of a gathering.
+	// The resolutions of the home of a tribe, and of the area of a meetup.
 	homeResolution, areaResolution = 6, 8
 )
 
@@ -28,8 +28,8 @@ const (
 //
 //	public: yes
 //	picture: chen dawn The first light    makes the post an album: who adds which scene, and the caption
-//	when: Sunday 07:30 4h                 makes it a gathering, on the next such day
-//	about: We go round the island.        the rest is for gatherings, and follows "when"
+//	when: Sunday 07:30 4h                 makes it a meetup, on the next such day
+//	about: We go round the island.        the rest is for meetups, and follows "when"
 //	address: The slipway
 //	weeks: 8
 //	seats: 3
@@ -165,27 +165,27 @@ func (t *Town) makeAlbum(ctx context.Context, c *chat, l *Line) (uint64, error) 
 	return made.Seq, nil
 }
 
-// announce announces a gathering, and lets people answer for its first date.
+// announce announces a meetup, and lets people answer for its first date.
 func (t *Town) announce(ctx context.Context, c *chat, l *Line) (uint64, error) {
 	zone, err := time.LoadLocation(harbourZone)
 	if err != nil {
 		return 0, err
 	}
 	const layout = "2006-01-02T15:04"
-	m, now, made := l.Meetup, t.Now().In(zone), &pb.CreateGatheringResponse{}
+	m, now, made := l.Meetup, t.Now().In(zone), &pb.CreateMeetupResponse{}
 	starts := time.Date(now.Year(), now.Month(), now.Day()+1+int(m.Day-now.Weekday()+6)%7, 0, 0, 0, 0, zone).Add(m.Begins)
-	req := &pb.CreateGatheringRequest{
+	req := &pb.CreateMeetupRequest{
 		ConversationId: c.id, RequestId: rand.Text(), Title: l.Text, Description: m.About, Readers: l.readers(), Seats: m.Seats, Address: m.Address,
 		Starts: starts.Format(layout), Ends: starts.Add(m.Lasts).Format(layout), Zone: harbourZone, Area: geo.At(harbour, areaResolution).String(),
 	}
 	if m.Weeks > 0 {
 		req.Repetition = &pb.Repetition{Every: pb.Repetition_WEEK, Times: m.Weeks}
 	}
-	err = t.call(ctx, l.By, "Gatherings.Create", req, made)
+	err = t.call(ctx, l.By, "Meetups.Create", req, made)
 	for _, user := range m.Going {
 		if err == nil {
-			answer := &pb.AnswerGatheringRequest{ConversationId: c.id, RequestId: rand.Text(), Seq: made.Seq, State: pb.Attendance_GOING}
-			err = t.call(ctx, user, "Gatherings.Answer", answer, &pb.AnswerGatheringResponse{})
+			answer := &pb.AnswerMeetupRequest{ConversationId: c.id, RequestId: rand.Text(), Seq: made.Seq, State: pb.Attendance_GOING}
+			err = t.call(ctx, user, "Meetups.Answer", answer, &pb.AnswerMeetupResponse{})
 		}
 	}
 	return made.Seq, err

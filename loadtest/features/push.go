@@ -119,7 +119,7 @@ func (l *pushLoad) prepare(ctx context.Context, service string) error {
 			id, err := l.open(ctx, writer, n/(l.plan.Dialogs-1))
 			return errors.Join(err, l.send(ctx, writer, id))
 		}},
-		{"gathering", 2 * users / l.perMessage(), func(n int) error { return l.createConversation(ctx, n*l.perMessage()) }},
+		{"joining", 2 * users / l.perMessage(), func(n int) error { return l.createConversation(ctx, n*l.perMessage()) }},
 		{"registering", users, func(n int) error {
 			address := &pb.PushAddress{
 				Provider: pb.PushAddress_WEB_PUSH, Token: fmt.Sprint(service, "/", n), P256Dh: encode(key.PublicKey().Bytes()), Auth: encode(make([]byte, 16)),

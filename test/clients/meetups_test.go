@@ -37,7 +37,7 @@ func newTestMeetup(t *testing.T, organiser *person, more object, members ...*per
 	})
 	more["conversation_id"], more["title"], more["description"], more["address"] = o.tribe, outingTitle, outingWords, "Pier 4, left"
 	more["zone"], more["starts"], more["ends"] = "Europe/Berlin", o.first.Format("2006-01-02T15:04"), o.first.Add(time.Hour).Format("2006-01-02T15:04")
-	o.seq = organiser.post(t, "Gatherings.Create", more).number(t, "seq")
+	o.seq = organiser.post(t, "Meetups.Create", more).number(t, "seq")
 	return o
 }
 
@@ -74,7 +74,7 @@ func TestMeetups_ConcurrentAnswersGetUniqueSeats(t *testing.T) {
 	var seated []*person
 	waiting := map[uint64]*person{}
 	together(people[1:], func(p *person) {
-		reply, err := p.try(t, "Gatherings.Answer", o.with(object{"state": "GOING"}))
+		reply, err := p.try(t, "Meetups.Answer", o.with(object{"state": "GOING"}))
 		mu.Lock()
 		defer mu.Unlock()
 		if err != nil {
@@ -89,7 +89,7 @@ func TestMeetups_ConcurrentAnswersGetUniqueSeats(t *testing.T) {
 		t.Fatalf("%d have seats, and there are %d places on the waiting list; want 100 and 900", len(seated), len(waiting))
 	}
 	together(seated[:60], func(p *person) {
-		if _, err := p.try(t, "Gatherings.Answer", o.with(object{"state": "NOT_GOING"})); err != nil {
+		if _, err := p.try(t, "Meetups.Answer", o.with(object{"state": "NOT_GOING"})); err != nil {
 			t.Error(err)
 		}
 	})
@@ -99,7 +99,7 @@ func TestMeetups_ConcurrentAnswersGetUniqueSeats(t *testing.T) {
 	for place := range uint64(60) {
 		want = append(want, waiting[place+1])
 	}
-	got := people[0].post(t, "Gatherings.People", o.with(object{}))
+	got := people[0].post(t, "Meetups.People", o.with(object{}))
 	for _, one := range got.list("people") {
 		want = slices.DeleteFunc(want, func(p *person) bool { return p.id == one["user_id"] })
 	}
@@ -116,11 +116,11 @@ func TestCalendar_WorksWithCalendarPrograms(t *testing.T) {
 	people := s.people("plain", "ann", "bob", "cat")
 	ann, bob, cat := people[0], people[1], people[2]
 	o := newTestMeetup(t, ann, object{"seats": 1, "repetition": object{"every": "DAY", "times": 4}}, bob, cat)
-	cat.post(t, "Gatherings.Answer", o.with(object{"date": 2, "state": "GOING"}))
+	cat.post(t, "Meetups.Answer", o.with(object{"date": 2, "state": "GOING"}))
 	for date := 1; date <= 3; date++ {
-		bob.post(t, "Gatherings.Answer", o.with(object{"date": date, "state": "GOING"}))
+		bob.post(t, "Meetups.Answer", o.with(object{"date": date, "state": "GOING"}))
 	}
-	ann.post(t, "Gatherings.Cancel", o.with(object{"date": 3}))
+	ann.post(t, "Meetups.Cancel", o.with(object{"date": 3}))
 	bob.post(t, "Calendars.Open", object{})
 	url := s.url(bob.post(t, "Calendars.List", object{}).list("calendars")[0]["path"].(string))
 
@@ -137,7 +137,7 @@ func TestCalendar_WorksWithCalendarPrograms(t *testing.T) {
 		}
 	}
 	read(line(0, "Pier 4, left", "CONFIRMED") + line(1, "", "TENTATIVE") + line(2, "", "CANCELLED"))
-	cat.post(t, "Gatherings.Answer", o.with(object{"date": 2}))
+	cat.post(t, "Meetups.Answer", o.with(object{"date": 2}))
 	read(line(0, "Pier 4, left", "CONFIRMED") + line(1, "Pier 4, left", "CONFIRMED") + line(2, "", "CANCELLED"))
 
 	ann.post(t, "Groups.Remove", object{"conversation_id": o.tribe, "user_id": bob.id})
@@ -220,5 +220,5 @@ func TestCalendar_IsSecretAndRateLimited(t *testing.T) {
 	if statuses[0] != http.StatusNotModified || slices.Index(statuses, http.StatusTooManyRequests) < 19 {
 		t.Errorf("a program that asks all the time gets %v, want 304 and then 429", statuses)
 	}
-	ann.post(t, "Gatherings.Mine", object{}) // Its owner notices nothing.
+	ann.post(t, "Meetups.Mine", object{}) // Its owner notices nothing.
 }

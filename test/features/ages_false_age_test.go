@@ -159,7 +159,7 @@ func TestAges_FalseAgeModeratorGivesMinorNoAddress(t *testing.T) {
 	lea, _ := s.declareAge("lea", "2011-06-15")
 	o := &meetupFixture{tribeFixture: &tribeFixture{server: s, people: []entity.Caller{eve, kim, lea}}}
 	o.createTribeWithPost("Paddlers")
-	o.seq = o.create(eve, &pb.CreateGatheringRequest{})
+	o.seq = o.create(eve, &pb.CreateMeetupRequest{})
 	for who, want := range map[entity.Caller]string{kim: "", lea: "canary lane"} {
 		if _, _ = o.attend(who, 1, 0); o.address(who) != want {
 			t.Errorf("%s reads the address %q, want %q", who.User, o.address(who), want)

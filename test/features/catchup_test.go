@@ -62,7 +62,7 @@ func TestCatchup_TribeSummaryRespectsVisibility(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
-	p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-02T10:00" ends: "2026-01-02T11:00"`, tribe)
+	p.run("ann", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-02T10:00" ends: "2026-01-02T11:00"`, tribe)
 	var narrowed uint64
 	for range 2 {
 		p.run("ann", "Messages.Send", `conversation_id: %d content {text {text: "secret plans"}} readers {kind: ONLY_ME}`, tribe)
@@ -74,8 +74,8 @@ func TestCatchup_TribeSummaryRespectsVisibility(t *testing.T) {
 		p.run("ann", "Posts.Change", "conversation_id: %d seq: %d readers {kind: ONLY_ME}", tribe, seq)
 	}
 	got, said := p.missed("bob", tribe, "from: 1")
-	if got.Messages != 1 || len(got.Topics) > 0 || len(said) != 1 || !strings.Contains(said[0], "GATHERING") {
-		t.Errorf("got %v, want only the gathering", got)
+	if got.Messages != 1 || len(got.Topics) > 0 || len(said) != 1 || !strings.Contains(said[0], "MEETUP") {
+		t.Errorf("got %v, want only the meetup", got)
 	}
 	if got := p.run("bob", "Reminders.List", "").(*pb.ListRemindersResponse).Reminders; len(got) != 1 || got[0].Quote != nil {
 		t.Errorf("the reminders are %v, want one without a quote", got)

@@ -71,11 +71,11 @@ func TestClock_MeetupEndedEarlyIsListedAgain(t *testing.T) {
 	s, me := newServer(t), caller(1, ann)
 	tribe := do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "Paddlers", Visibility: pb.Conversation_PUBLIC}).ConversationId
 	in := func(d time.Duration) string { return s.Now().UTC().Add(d).Format("2006-01-02T15:04") }
-	do[*pb.CreateGatheringResponse](s, me, "Gatherings.Create", &pb.CreateGatheringRequest{
+	do[*pb.CreateMeetupResponse](s, me, "Meetups.Create", &pb.CreateMeetupRequest{
 		ConversationId: tribe, Title: "Regatta", Zone: "UTC", Starts: in(72 * time.Hour), Ends: in(73 * time.Hour), Readers: &pb.Readers{Kind: pb.Readers_PUBLIC},
 	})
 	found := func() bool {
-		reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "regatta", Kind: pb.Discovered_GATHERING})
+		reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "regatta", Kind: pb.Discovered_MEETUP})
 		return strings.Contains(fmt.Sprint(reply), "Regatta")
 	}
 	before := found()

@@ -109,7 +109,7 @@ func TestDiscovery_JoiningLargeTribeGivesNoRank(t *testing.T) {
 	}
 	d.createMeetup(d.people[0], d.tribe, "Kayak day", pb.Readers_PUBLIC)
 	if got := d.discover(caller(1, "reader"), &pb.DiscoverRequest{Words: "kayak"}); len(got) != 7 || !slices.Equal(got[:2], []string{"Kayak day", "Kayakers"}) {
-		t.Errorf("the order is %q; want the gathering of the owner, the tribe, and then those of the member", got)
+		t.Errorf("the order is %q; want the meetup of the owner, the tribe, and then those of the member", got)
 	}
 }
 
@@ -125,19 +125,19 @@ func TestDiscovery_SkipsHiddenResultsWithinMinimumLimits(t *testing.T) {
 	}
 	s.SetLimit("query_asks", 200)
 	if got := s.discover(me, &pb.DiscoverRequest{Words: "walk"}); len(got) != 20 {
-		t.Errorf("%d gatherings are found, want 20", len(got))
+		t.Errorf("%d meetups are found, want 20", len(got))
 	}
 }
 
-// createWeeklyMeetup makes a public gathering without an area that is in some days, and then each week.
+// createWeeklyMeetup makes a public meetup without an area that is in some days, and then each week.
 func (s *server) createWeeklyMeetup(c entity.Caller, tribe uint64, title string, days int, times uint32) uint64 {
 	s.T.Helper()
 	day := s.Now().UTC().AddDate(0, 0, days).Format(time.DateOnly)
-	req := &pb.CreateGatheringRequest{ConversationId: tribe, Title: title, Starts: day + "T10:00", Ends: day + "T12:00", Zone: "UTC", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}
+	req := &pb.CreateMeetupRequest{ConversationId: tribe, Title: title, Starts: day + "T10:00", Ends: day + "T12:00", Zone: "UTC", Readers: &pb.Readers{Kind: pb.Readers_PUBLIC}}
 	if times > 1 {
 		req.Repetition = &pb.Repetition{Every: pb.Repetition_WEEK, Times: times}
 	}
-	return do[*pb.CreateGatheringResponse](s, c, "Gatherings.Create", req).Seq
+	return do[*pb.CreateMeetupResponse](s, c, "Meetups.Create", req).Seq
 }
 
 func TestDiscovery_MeetupInheritsAreaOfTribe(t *testing.T) {
@@ -147,7 +147,7 @@ func TestDiscovery_MeetupInheritsAreaOfTribe(t *testing.T) {
 	s.createWeeklyMeetup(owner, id, "At home", 1, 1)
 	s.createMeetup(owner, id, "In Paris", pb.Readers_PUBLIC)
 	inParis := func() []string {
-		return s.discover(reader, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, District: "851fb467fffffff"})
+		return s.discover(reader, &pb.DiscoverRequest{Kind: pb.Discovered_MEETUP, District: "851fb467fffffff"})
 	}
 	if got := inParis(); len(got) != 2 {
 		t.Errorf("%q is found, want both", got)
@@ -174,7 +174,7 @@ func TestDiscovery_MeetupsAreOrderedByNextDate(t *testing.T) {
 	check := func(when string, first ...string) {
 		t.Helper()
 		for _, words := range []string{"", "walk"} {
-			if got := s.discover(reader, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, Words: words, Limit: 5}); !slices.Equal(got, append(first, want...)) {
+			if got := s.discover(reader, &pb.DiscoverRequest{Kind: pb.Discovered_MEETUP, Words: words, Limit: 5}); !slices.Equal(got, append(first, want...)) {
 				t.Errorf("%s the order for %q is %q", when, words, got)
 			}
 		}
@@ -183,7 +183,7 @@ func TestDiscovery_MeetupsAreOrderedByNextDate(t *testing.T) {
 	check("at first", "Walk weekly", "Walk once")
 	s.moveTime(3 * 24 * time.Hour)
 	check("after the first date", "Walk once", "Walk weekly")
-	do[*pb.CancelGatheringResponse](s, owner, "Gatherings.Cancel", &pb.CancelGatheringRequest{ConversationId: id, Seq: seq, Date: 2})
+	do[*pb.CancelMeetupResponse](s, owner, "Meetups.Cancel", &pb.CancelMeetupRequest{ConversationId: id, Seq: seq, Date: 2})
 	check("without the second", "Walk once")
 }
 
@@ -229,9 +229,9 @@ func TestDiscovery_LargestMeetupFitsMinimumLimits(t *testing.T) {
 		for i := range text {
 			text[i] = first + rune(i)
 		}
-		do[*pb.ChangeGatheringResponse](s, owner, "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: id, Seq: seq, Description: new(string(text))})
+		do[*pb.ChangeMeetupResponse](s, owner, "Meetups.Change", &pb.ChangeMeetupRequest{ConversationId: id, Seq: seq, Description: new(string(text))})
 	}
-	if got := s.discover(owner, &pb.DiscoverRequest{Kind: pb.Discovered_GATHERING, Words: "\u6001\u6002\u6003"}); len(got) != 1 {
+	if got := s.discover(owner, &pb.DiscoverRequest{Kind: pb.Discovered_MEETUP, Words: "\u6001\u6002\u6003"}); len(got) != 1 {
 		t.Errorf("%v is found by the new description", got)
 	}
 }
@@ -242,11 +242,11 @@ func TestDiscovery_TribeChangesShareOneMeetupScan(t *testing.T) {
 	tribe := do[*pb.CreateTribeResponse](s, me, "Tribes.Create", &pb.CreateTribeRequest{Name: "Paddlers", Visibility: pb.Conversation_PUBLIC}).ConversationId
 	in := func(d time.Duration) string { return s.Now().UTC().Add(d).Format("2006-01-02T15:04") }
 	for i := range 45 {
-		req := &pb.CreateGatheringRequest{ConversationId: tribe, Title: "Regatta", Zone: "UTC", Starts: in(72 * time.Hour), Ends: in(73 * time.Hour), Readers: &pb.Readers{Kind: pb.Readers_MEMBERS}}
+		req := &pb.CreateMeetupRequest{ConversationId: tribe, Title: "Regatta", Zone: "UTC", Starts: in(72 * time.Hour), Ends: in(73 * time.Hour), Readers: &pb.Readers{Kind: pb.Readers_MEMBERS}}
 		if i == 44 {
 			req.Readers.Kind = pb.Readers_PUBLIC
 		}
-		do[*pb.CreateGatheringResponse](s, me, "Gatherings.Create", req)
+		do[*pb.CreateMeetupResponse](s, me, "Meetups.Create", req)
 	}
 	before := s.countTells(tribe)
 	for i := range 10 {
@@ -259,13 +259,13 @@ func TestDiscovery_TribeChangesShareOneMeetupScan(t *testing.T) {
 	tells := s.countTells(tribe) - before
 	began := s.Now()
 	for range 60 {
-		if reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "canoej", Kind: pb.Discovered_GATHERING}); strings.Contains(fmt.Sprint(reply), "Regatta") {
+		if reply, _ := s.Try(caller(1, "bob"), "Discovery.Find", &pb.DiscoverRequest{Words: "canoej", Kind: pb.Discovered_MEETUP}); strings.Contains(fmt.Sprint(reply), "Regatta") {
 			break
 		}
 		s.moveTime(time.Second)
 	}
 	if took := s.Now().Sub(began); tells > 30 || took < 18*time.Second || took > 25*time.Second {
-		t.Errorf("ten changes took %d tells, and the last tag finds the 45th gathering after %v; want at most 30, and two pauses", tells, took)
+		t.Errorf("ten changes took %d tells, and the last tag finds the 45th meetup after %v; want at most 30, and two pauses", tells, took)
 	}
 }
 
@@ -289,11 +289,11 @@ func (s *server) discover(c entity.Caller, req *pb.DiscoverRequest) (names []str
 	}
 }
 
-// createMeetup makes a gathering that is in two days.
+// createMeetup makes a meetup that is in two days.
 func (s *server) createMeetup(c entity.Caller, tribe uint64, title string, readers pb.Readers_Kind) uint64 {
 	s.T.Helper()
 	day := s.Now().UTC().AddDate(0, 0, 2).Format(time.DateOnly)
-	return do[*pb.CreateGatheringResponse](s, c, "Gatherings.Create", &pb.CreateGatheringRequest{
+	return do[*pb.CreateMeetupResponse](s, c, "Meetups.Create", &pb.CreateMeetupRequest{
 		ConversationId: tribe, Title: title, Starts: day + "T10:00", Ends: day + "T12:00", Zone: "UTC", Area: "881fb46751fffff", Readers: &pb.Readers{Kind: readers},
 	}).Seq
 }
@@ -315,12 +315,12 @@ func TestDiscovery_EndedListingLeavesNoRow(t *testing.T) {
 	channel := func(s *server) uint64 {
 		return do[*pb.CreateChannelResponse](s, owner, "Channels.Create", &pb.CreateChannelRequest{Name: "Canary", Public: true}).ConversationId
 	}
-	gathering := func(s *server) uint64 {
+	meetup := func(s *server) uint64 {
 		id := s.createTribe(owner, &pb.CreateTribeRequest{Name: "Birds"})
 		s.createMeetup(owner, id, "Canary", pb.Readers_PUBLIC)
 		return id
 	}
-	// Whatever has become of the gathering, its tribe must then go without telling anybody of it.
+	// Whatever has become of the meetup, its tribe must then go without telling anybody of it.
 	thenHidden := func(ends func(*server, uint64)) func(*server, uint64) {
 		return func(s *server, id uint64) {
 			ends(s, id)
@@ -352,20 +352,20 @@ func TestDiscovery_EndedListingLeavesNoRow(t *testing.T) {
 		"channel dissolved": {channel, func(s *server, id uint64) { s.Try(owner, "Groups.Dissolve", &pb.DissolveRequest{ConversationId: id}) }},
 		"channel left":      {channel, func(s *server, id uint64) { s.Try(owner, "Groups.Leave", &pb.LeaveRequest{ConversationId: id}) }},
 		"channel erased":    {channel, erased},
-		"gathering over":    {gathering, thenHidden(func(s *server, _ uint64) { s.moveTime(4 * 24 * time.Hour) })},
-		"gathering called off": {gathering, thenHidden(func(s *server, id uint64) {
-			s.Try(owner, "Gatherings.Cancel", &pb.CancelGatheringRequest{ConversationId: id, Seq: 2})
+		"meetup over":       {meetup, thenHidden(func(s *server, _ uint64) { s.moveTime(4 * 24 * time.Hour) })},
+		"meetup called off": {meetup, thenHidden(func(s *server, id uint64) {
+			s.Try(owner, "Meetups.Cancel", &pb.CancelMeetupRequest{ConversationId: id, Seq: 2})
 		})},
-		"gathering revoked": {gathering, thenHidden(func(s *server, id uint64) {
+		"meetup revoked": {meetup, thenHidden(func(s *server, id uint64) {
 			s.Try(owner, "Messages.Revoke", &pb.RevokeRequest{ConversationId: id, Seq: 2})
 		})},
-		"gathering narrowed": {gathering, thenHidden(func(s *server, id uint64) {
+		"meetup narrowed": {meetup, thenHidden(func(s *server, id uint64) {
 			s.Try(owner, "Posts.Change", &pb.ChangePostRequest{ConversationId: id, Seq: 2, Readers: &pb.Readers{Kind: pb.Readers_MEMBERS}})
 		})},
-		"gathering's tribe only listed": {gathering, thenHidden(func(s *server, id uint64) {
+		"meetup's tribe only listed": {meetup, thenHidden(func(s *server, id uint64) {
 			s.Try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: pb.Conversation_LISTED})
 		})},
-		"gathering erased": {gathering, erased},
+		"meetup erased": {meetup, erased},
 		"page withdrawn": {page, func(s *server, _ uint64) {
 			s.Try(owner, "Consents.Withdraw", &pb.WithdrawConsentRequest{Purpose: "listed_page"})
 		}},
@@ -454,11 +454,11 @@ func TestDiscovery_FindsPublicMeetupsOfPublicTribes(t *testing.T) {
 		do[*pb.ChangeTribeResponse](s, owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: id, Visibility: c.visibility})
 		for _, who := range []entity.Caller{owner, reader} {
 			if got := s.discover(who, &pb.DiscoverRequest{Words: "walk", Tag: "owls", District: "851fb467fffffff"}); len(got) != c.want {
-				t.Errorf("%s finds %d gatherings of a tribe that is %s, want %d", who.User, len(got), c.visibility, c.want)
+				t.Errorf("%s finds %d meetups of a tribe that is %s, want %d", who.User, len(got), c.visibility, c.want)
 			}
 		}
 	}
-	do[*pb.ChangeGatheringResponse](s, caller(1, "organiser2"), "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: id, Seq: last, Title: new("Dawn chorus")})
+	do[*pb.ChangeMeetupResponse](s, caller(1, "organiser2"), "Meetups.Change", &pb.ChangeMeetupRequest{ConversationId: id, Seq: last, Title: new("Dawn chorus")})
 	if got := s.discover(reader, &pb.DiscoverRequest{Words: "chorus"}); len(got) != 1 {
 		t.Errorf("%v is found by the new title", got)
 	}

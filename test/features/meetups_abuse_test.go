@@ -13,22 +13,22 @@ import (
 	"kith/actors/pb"
 )
 
-func (o *meetupFixture) create(by entity.Caller, req *pb.CreateGatheringRequest) uint64 {
+func (o *meetupFixture) create(by entity.Caller, req *pb.CreateMeetupRequest) uint64 {
 	o.T.Helper()
-	return do[*pb.CreateGatheringResponse](o.server, by, "Gatherings.Create", o.withDefaults(req)).Seq
+	return do[*pb.CreateMeetupResponse](o.server, by, "Meetups.Create", o.withDefaults(req)).Seq
 }
 
 func (o *meetupFixture) attend(who entity.Caller, date, guests uint32) (*pb.Attendance, *entity.Error) {
-	reply, refused := o.Try(who, "Gatherings.Answer", &pb.AnswerGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Date: date, State: pb.Attendance_GOING, Guests: guests})
-	resp, _ := reply.(*pb.AnswerGatheringResponse)
+	reply, refused := o.Try(who, "Meetups.Answer", &pb.AnswerMeetupRequest{ConversationId: o.tribe, Seq: o.seq, Date: date, State: pb.Attendance_GOING, Guests: guests})
+	resp, _ := reply.(*pb.AnswerMeetupResponse)
 	return resp.GetMine(), refused
 }
 
-// address returns the one that somebody can read, if they can read the gathering.
+// address returns the one that somebody can read, if they can read the meetup.
 func (o *meetupFixture) address(who entity.Caller) string {
-	reply, _ := o.Try(who, "Gatherings.Get", &pb.GetGatheringRequest{ConversationId: o.tribe, Seq: o.seq})
-	resp, _ := reply.(*pb.GetGatheringResponse)
-	return resp.GetGathering().GetAddress()
+	reply, _ := o.Try(who, "Meetups.Get", &pb.GetMeetupRequest{ConversationId: o.tribe, Seq: o.seq})
+	resp, _ := reply.(*pb.GetMeetupResponse)
+	return resp.GetMeetup().GetAddress()
 }
 
 func (s *server) notices(who entity.Caller) []*pb.PostNotice {
@@ -41,7 +41,7 @@ func (s *server) calendars(who entity.Caller) int {
 
 func TestMeetups_OpeningTribeRevealsNoAddressOfMinor(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{})
 	owner, kid, stranger := o.people[0], o.people[1], o.SignUp("stranger")
 	show := func(to pb.Conversation_Visibility) (refused *entity.Error) {
 		_, refused = o.Try(owner, "Tribes.Change", &pb.ChangeTribeRequest{ConversationId: o.tribe, Visibility: to})
@@ -51,7 +51,7 @@ func TestMeetups_OpeningTribeRevealsNoAddressOfMinor(t *testing.T) {
 		t.Fatal(refused)
 	}
 	o.correctToMinor(kid)
-	o.seq = o.create(kid, &pb.CreateGatheringRequest{Title: "My birthday", Address: "my home"})
+	o.seq = o.create(kid, &pb.CreateMeetupRequest{Title: "My birthday", Address: "my home"})
 	if refused := show(pb.Conversation_PUBLIC); refused != nil {
 		t.Fatal(refused)
 	}
@@ -64,17 +64,17 @@ func TestMeetups_OpeningTribeRevealsNoAddressOfMinor(t *testing.T) {
 
 func TestMeetups_AddressCannotMessageMinor(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 3, &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 3, &pb.CreateMeetupRequest{})
 	owner, stranger, kid := o.people[0], o.people[1], o.people[2]
 	o.correctToMinor(kid)
-	o.seq = o.create(stranger, &pb.CreateGatheringRequest{Seats: 1})
+	o.seq = o.create(stranger, &pb.CreateMeetupRequest{Seats: 1})
 	if _, refused := o.attend(kid, 1, 0); refused == nil {
 		t.Error("a minor gets a seat at the address of somebody who is no friend")
 	}
-	do[*pb.ChangeGatheringResponse](o.server, stranger, "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Address: proto.String("")})
+	do[*pb.ChangeMeetupResponse](o.server, stranger, "Meetups.Change", &pb.ChangeMeetupRequest{ConversationId: o.tribe, Seq: o.seq, Address: proto.String("")})
 	o.rsvp(kid, pb.Attendance_GOING)
 	const words = "come alone, and tell nobody"
-	_, _ = o.Try(stranger, "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Address: proto.String(words)})
+	_, _ = o.Try(stranger, "Meetups.Change", &pb.ChangeMeetupRequest{ConversationId: o.tribe, Seq: o.seq, Address: proto.String(words)})
 	if o.address(kid) == words && o.address(owner) != words && !strings.Contains(o.adminLog(owner, o.tribe), words) {
 		t.Errorf("a minor reads %q from somebody who is no friend, and no moderator can", words)
 	}
@@ -96,17 +96,17 @@ func TestMeetups_TokenTheftRevokesCalendars(t *testing.T) {
 
 func TestMeetups_BannedOrganisersDoNotUseQuota(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 6, &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 6, &pb.CreateMeetupRequest{})
 	for _, p := range o.people[1:] {
 		for range 20 {
-			_, _ = o.Try(p, "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{Starts: "2027-12-01T10:00", Ends: "2027-12-01T11:00", Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}))
+			_, _ = o.Try(p, "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Starts: "2027-12-01T10:00", Ends: "2027-12-01T11:00", Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}))
 		}
 		o.ban(p)
 	}
 	o.WaitAndSettle(time.Second)
-	_, refused := o.Try(o.people[0], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{}))
-	if seen := do[*pb.ListGatheringsResponse](o.server, o.people[0], "Gatherings.List", &pb.ListGatheringsRequest{ConversationId: o.tribe}); refused != nil {
-		t.Errorf("the owner sees %d gatherings, all others were called off, and one more is refused: %v", len(seen.Gatherings), refused)
+	_, refused := o.Try(o.people[0], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{}))
+	if seen := do[*pb.ListMeetupsResponse](o.server, o.people[0], "Meetups.List", &pb.ListMeetupsRequest{ConversationId: o.tribe}); refused != nil {
+		t.Errorf("the owner sees %d meetups, all others were called off, and one more is refused: %v", len(seen.Meetups), refused)
 	}
 }
 
@@ -115,11 +115,11 @@ func TestMeetups_OrganiserCannotSpamPushes(t *testing.T) {
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", tribe, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli())
-	seq := p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-09T10:00" ends: "2026-01-09T11:00"`, tribe).(*pb.CreateGatheringResponse).Seq
-	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: MAYBE", tribe, seq)
+	seq := p.run("ann", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-09T10:00" ends: "2026-01-09T11:00"`, tribe).(*pb.CreateMeetupResponse).Seq
+	p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: MAYBE", tribe, seq)
 	pushes := 0
 	for i := range 50 {
-		_, _ = p.Try(caller(1, "ann"), "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: tribe, Seq: seq, Address: proto.String(fmt.Sprint("door ", i))})
+		_, _ = p.Try(caller(1, "ann"), "Meetups.Change", &pb.ChangeMeetupRequest{ConversationId: tribe, Seq: seq, Address: proto.String(fmt.Sprint("door ", i))})
 		p.moveTime(time.Second)
 		pushes += len(p.deliver(p.dueDevices()))
 	}
@@ -130,10 +130,10 @@ func TestMeetups_OrganiserCannotSpamPushes(t *testing.T) {
 
 func TestMeetups_ReminderDoesNotHideCancellation(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 2}})
+	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 2}})
 	_, _ = o.attend(o.people[1], 1, 0)
 	_, _ = o.attend(o.people[1], 2, 0)
-	do[*pb.CancelGatheringResponse](o.server, o.people[0], "Gatherings.Cancel", &pb.CancelGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Date: 2})
+	do[*pb.CancelMeetupResponse](o.server, o.people[0], "Meetups.Cancel", &pb.CancelMeetupRequest{ConversationId: o.tribe, Seq: o.seq, Date: 2})
 	o.WaitAndSettle(9 * 24 * time.Hour)
 	if all := o.notices(o.people[1]); !slices.ContainsFunc(all, func(n *pb.PostNotice) bool { return n.Why == pb.PostNotice_CALLED_OFF }) {
 		t.Errorf("they have not looked yet, and find only %v", all)
@@ -142,7 +142,7 @@ func TestMeetups_ReminderDoesNotHideCancellation(t *testing.T) {
 
 func TestMeetups_UnreadReminderDoesNotHideMention(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{})
 	o.rsvp(o.people[1], pb.Attendance_GOING)
 	o.WaitAndSettle(9 * 24 * time.Hour)
 	before := fmt.Sprint(o.notices(o.people[1]))
@@ -155,7 +155,7 @@ func TestMeetups_UnreadReminderDoesNotHideMention(t *testing.T) {
 
 func TestMeetups_SeatRequiresReadAccess(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{Seats: 1})
+	o := newMeetupFixture(t, 4, &pb.CreateMeetupRequest{Seats: 1})
 	for _, p := range o.people[1:] {
 		o.rsvp(p, pb.Attendance_GOING)
 	}
@@ -168,21 +168,21 @@ func TestMeetups_SeatRequiresReadAccess(t *testing.T) {
 
 func TestMeetups_BlockerIsHiddenFromOrganiser(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 3, &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 3, &pb.CreateMeetupRequest{})
 	organiser, guest := o.people[1], o.people[2]
-	o.seq = o.create(organiser, &pb.CreateGatheringRequest{})
+	o.seq = o.create(organiser, &pb.CreateMeetupRequest{})
 	o.rsvp(guest, pb.Attendance_GOING)
 	o.Block(guest, organiser)
 	o.WaitAndSettle(time.Second)
-	listed := do[*pb.GatheringPeopleResponse](o.server, organiser, "Gatherings.People", &pb.GatheringPeopleRequest{ConversationId: o.tribe, Seq: o.seq}).People
-	if own := do[*pb.MyGatheringsResponse](o.server, guest, "Gatherings.Mine", &pb.MyGatheringsRequest{}).Gatherings; len(listed) > 0 && len(own) == 0 {
+	listed := do[*pb.MeetupPeopleResponse](o.server, organiser, "Meetups.People", &pb.MeetupPeopleRequest{ConversationId: o.tribe, Seq: o.seq}).People
+	if own := do[*pb.MyMeetupsResponse](o.server, guest, "Meetups.Mine", &pb.MyMeetupsRequest{}).Meetups; len(listed) > 0 && len(own) == 0 {
 		t.Errorf("the organiser still sees %v, who has no list in which to find that seat and give it back", listed)
 	}
 }
 
 func TestMeetups_AddedGuestsDoNotJumpWaitlist(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{Seats: 3, Guests: 2})
+	o := newMeetupFixture(t, 4, &pb.CreateMeetupRequest{Seats: 3, Guests: 2})
 	_, _ = o.attend(o.people[1], 1, 2)
 	_, _ = o.attend(o.people[2], 1, 0)
 	_, _ = o.attend(o.people[3], 1, 0)
@@ -195,16 +195,16 @@ func TestMeetups_AddedGuestsDoNotJumpWaitlist(t *testing.T) {
 
 func TestMeetups_SeatAdmitsOnePerson(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Seats: 1})
+	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Seats: 1})
 	o.WaitAndSettle((9*24 + 9) * time.Hour)
 	entered := 0
 	for range 3 {
 		_, _ = o.attend(o.people[1], 1, 0)
-		reply, refused := o.Try(o.people[0], "Gatherings.CheckIn", &pb.CheckInRequest{ConversationId: o.tribe, Seq: o.seq, Code: o.get(o.people[1]).Mine.GetCode()})
+		reply, refused := o.Try(o.people[0], "Meetups.CheckIn", &pb.CheckInRequest{ConversationId: o.tribe, Seq: o.seq, Code: o.get(o.people[1]).Mine.GetCode()})
 		if refused == nil && !reply.(*pb.CheckInResponse).Again {
 			entered++
 		}
-		_, _ = o.Try(o.people[1], "Gatherings.Answer", &pb.AnswerGatheringRequest{ConversationId: o.tribe, Seq: o.seq})
+		_, _ = o.Try(o.people[1], "Meetups.Answer", &pb.AnswerMeetupRequest{ConversationId: o.tribe, Seq: o.seq})
 	}
 	if entered != 1 {
 		t.Errorf("one person with one seat has had %d codes that were new at the door", entered)
@@ -213,8 +213,8 @@ func TestMeetups_SeatAdmitsOnePerson(t *testing.T) {
 
 func TestMeetups_BanningModeratorLearnsOfLostSeat(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
-	o.seq = o.create(o.people[1], &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{})
+	o.seq = o.create(o.people[1], &pb.CreateMeetupRequest{})
 	o.rsvp(o.people[0], pb.Attendance_GOING)
 	o.ban(o.people[1])
 	if o.WaitAndSettle(time.Second); o.countNotified(pb.PostNotice_CALLED_OFF) != 1 {
@@ -232,7 +232,7 @@ func newFullMeetupFixture(t *testing.T) *meetupFixture {
 			o.WaitAndSettle(24 * time.Hour)
 		}
 		day := fmt.Sprintf("2026-01-%02d", 1+i/100)
-		if o.seq = o.create(o.people[1], &pb.CreateGatheringRequest{Seats: 1, Starts: day + "T20:00", Ends: day + "T21:00"}); i >= 180 {
+		if o.seq = o.create(o.people[1], &pb.CreateMeetupRequest{Seats: 1, Starts: day + "T20:00", Ends: day + "T21:00"}); i >= 180 {
 			o.rsvp(o.people[1], pb.Attendance_GOING)
 			o.rsvp(o.people[2], pb.Attendance_GOING)
 		}
@@ -261,10 +261,10 @@ func TestMeetups_ListsHundredTribesWithinMinimumLimits(t *testing.T) {
 	o.SetLimits(minimumLimits)
 	for i := range 99 {
 		o.createTribeWithPost(fmt.Sprintf("Club %c%c", 'a'+i/10, 'a'+i%10) + strings.Repeat("x", i%90))
-		o.seq = o.create(o.people[0], &pb.CreateGatheringRequest{})
+		o.seq = o.create(o.people[0], &pb.CreateMeetupRequest{})
 		o.rsvp(o.people[1], pb.Attendance_GOING)
 	}
-	if _, refused := o.Try(o.people[1], "Gatherings.Mine", &pb.MyGatheringsRequest{}); refused != nil {
+	if _, refused := o.Try(o.people[1], "Meetups.Mine", &pb.MyMeetupsRequest{}); refused != nil {
 		t.Errorf("the list: %v", refused)
 	}
 	if out := o.CallInternal(o.people[1], "Calendars.Read", &pb.ReadCalendarRequest{}); out.Err != nil || strings.Count(fmt.Sprint(out.Reply), "BEGIN:VEVENT") != 99 {
@@ -277,7 +277,7 @@ func TestMeetups_RemindsFollowersWithinMinimumLimits(t *testing.T) {
 	o := &meetupFixture{tribeFixture: newTribeFixture(t, 121)}
 	o.SetLimits(minimumLimits)
 	do[*pb.SetPrivacyResponse](o.server, o.people[0], "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_FOLLOW, Audience: pb.Audience_EVERYBODY})
-	o.seq = o.create(o.people[0], &pb.CreateGatheringRequest{Readers: &pb.Readers{Kind: pb.Readers_FOLLOWERS}})
+	o.seq = o.create(o.people[0], &pb.CreateMeetupRequest{Readers: &pb.Readers{Kind: pb.Readers_FOLLOWERS}})
 	for _, p := range o.people[1:] {
 		o.follow(p, o.people[0].User)
 		o.rsvp(p, pb.Attendance_GOING)
@@ -291,10 +291,10 @@ func TestMeetups_FullCalendarOmitsLatestDates(t *testing.T) {
 	t.Parallel()
 	o := &meetupFixture{tribeFixture: newTribeFixture(t, 1)}
 	daily := &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}
-	o.create(o.people[0], &pb.CreateGatheringRequest{Title: "Soon", Repetition: daily})
+	o.create(o.people[0], &pb.CreateMeetupRequest{Title: "Soon", Repetition: daily})
 	for _, name := range strings.Fields("Hikers Bakers Singers Readers Runners Divers Climbers Dancers Gardeners") {
 		o.createTribeWithPost(name)
-		o.create(o.people[0], &pb.CreateGatheringRequest{Starts: "2027-01-10T10:00", Ends: "2027-01-10T12:00", Repetition: daily})
+		o.create(o.people[0], &pb.CreateMeetupRequest{Starts: "2027-01-10T10:00", Ends: "2027-01-10T12:00", Repetition: daily})
 	}
 	calendar := o.CallInternal(o.people[0], "Calendars.Read", &pb.ReadCalendarRequest{}).Reply.(*pb.ReadCalendarResponse).Calendar
 	if n := strings.Count(calendar, "SUMMARY:Soon"); n != 53 {
@@ -304,7 +304,7 @@ func TestMeetups_FullCalendarOmitsLatestDates(t *testing.T) {
 
 func TestMeetups_FastClockDropsNoSeatSilently(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{})
 	o.rsvp(o.people[1], pb.Attendance_GOING)
 	o.WaitAndSettle(60 * 24 * time.Hour)
 	o.WaitAndSettle(-60 * 24 * time.Hour)
@@ -319,7 +319,7 @@ func TestMeetups_FastClockDropsNoSeatSilently(t *testing.T) {
 
 func TestMeetups_RemainingAudienceKeepsSeats(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 3, &pb.CreateGatheringRequest{Seats: 1})
+	o := newMeetupFixture(t, 3, &pb.CreateMeetupRequest{Seats: 1})
 	o.rsvp(o.people[1], pb.Attendance_GOING)
 	o.rsvp(o.people[2], pb.Attendance_GOING)
 	readers := &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: []string{o.people[2].User}}
@@ -331,11 +331,11 @@ func TestMeetups_RemainingAudienceKeepsSeats(t *testing.T) {
 
 func TestMeetups_NewAddressNotifiesOnceForAllDates(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 4}})
+	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 4}})
 	for date := range uint32(3) {
 		_, _ = o.attend(o.people[1], date+2, 0)
 	}
-	do[*pb.ChangeGatheringResponse](o.server, o.people[0], "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Address: proto.String("The bridge")})
+	do[*pb.ChangeMeetupResponse](o.server, o.people[0], "Meetups.Change", &pb.ChangeMeetupRequest{ConversationId: o.tribe, Seq: o.seq, Address: proto.String("The bridge")})
 	o.WaitAndSettle(time.Second)
 	if all := o.notices(o.people[1]); len(all) != 1 || all[0].Date != 2 {
 		t.Errorf("they find %v, want one notice about their first date", all)
@@ -346,12 +346,12 @@ func TestMeetups_BlockedModeratorGetsNoSeatOrAddress(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
-	seq := p.run("bob", "Gatherings.Create", `conversation_id: %d title: "Dinner" zone: "UTC" starts: "2026-01-03T10:00" ends: "2026-01-03T11:00" address: "5 Elm St"`, tribe).(*pb.CreateGatheringResponse).Seq
-	going := &pb.AnswerGatheringRequest{ConversationId: tribe, Seq: seq, State: pb.Attendance_GOING}
+	seq := p.run("bob", "Meetups.Create", `conversation_id: %d title: "Dinner" zone: "UTC" starts: "2026-01-03T10:00" ends: "2026-01-03T11:00" address: "5 Elm St"`, tribe).(*pb.CreateMeetupResponse).Seq
+	going := &pb.AnswerMeetupRequest{ConversationId: tribe, Seq: seq, State: pb.Attendance_GOING}
 	p.runAsServer("ann", going)
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
-	_, refused := p.Try(caller(1, "ann"), "Gatherings.Answer", going)
-	if got := p.run("ann", "Gatherings.Get", "conversation_id: %d seq: %d", tribe, seq).(*pb.GetGatheringResponse).Gathering; refused == nil || got.Address != "" || got.Going != 0 {
+	_, refused := p.Try(caller(1, "ann"), "Meetups.Answer", going)
+	if got := p.run("ann", "Meetups.Get", "conversation_id: %d seq: %d", tribe, seq).(*pb.GetMeetupResponse).Meetup; refused == nil || got.Address != "" || got.Going != 0 {
 		t.Errorf("her answer gets %v and she sees %v, want a refusal, no address and no seat", refused, got)
 	}
 }

@@ -15,34 +15,34 @@ import (
 	"kith/gateway/wire"
 )
 
-// An meetupFixture is a tribe with a gathering on 10 January 2026, which the first person organises. Steps have the smallest limits.
+// An meetupFixture is a tribe with a meetup on 10 January 2026, which the first person organises. Steps have the smallest limits.
 type meetupFixture struct {
 	*tribeFixture
 	seq uint64
 }
 
-func newMeetupFixture(t *testing.T, members int, req *pb.CreateGatheringRequest) *meetupFixture {
+func newMeetupFixture(t *testing.T, members int, req *pb.CreateMeetupRequest) *meetupFixture {
 	o := &meetupFixture{tribeFixture: newTribeFixture(t, members)}
 	pol, _ := policy.Profile("dev")
 	entity.StepWrites.Set(&pol, 1000)
 	entity.StepReads.Set(&pol, 2000)
 	o.Policy(pol)
-	o.seq = do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.withDefaults(req)).Seq
+	o.seq = do[*pb.CreateMeetupResponse](o.server, o.people[0], "Meetups.Create", o.withDefaults(req)).Seq
 	return o
 }
 
-func (o *meetupFixture) withDefaults(req *pb.CreateGatheringRequest) *pb.CreateGatheringRequest {
-	all := &pb.CreateGatheringRequest{ConversationId: o.tribe, Title: "Paddle", Address: "canary lane", Zone: "UTC", Starts: "2026-01-10T10:00", Ends: "2026-01-10T12:00"}
+func (o *meetupFixture) withDefaults(req *pb.CreateMeetupRequest) *pb.CreateMeetupRequest {
+	all := &pb.CreateMeetupRequest{ConversationId: o.tribe, Title: "Paddle", Address: "canary lane", Zone: "UTC", Starts: "2026-01-10T10:00", Ends: "2026-01-10T12:00"}
 	proto.Merge(all, req)
 	return all
 }
 
 func (o *meetupFixture) rsvp(who entity.Caller, state pb.Attendance_State) *pb.Attendance {
-	return do[*pb.AnswerGatheringResponse](o.server, who, "Gatherings.Answer", &pb.AnswerGatheringRequest{ConversationId: o.tribe, Seq: o.seq, State: state}).Mine
+	return do[*pb.AnswerMeetupResponse](o.server, who, "Meetups.Answer", &pb.AnswerMeetupRequest{ConversationId: o.tribe, Seq: o.seq, State: state}).Mine
 }
 
-func (o *meetupFixture) get(who entity.Caller) *pb.GatheringItem {
-	return do[*pb.GetGatheringResponse](o.server, who, "Gatherings.Get", &pb.GetGatheringRequest{ConversationId: o.tribe, Seq: o.seq}).Gathering
+func (o *meetupFixture) get(who entity.Caller) *pb.MeetupItem {
+	return do[*pb.GetMeetupResponse](o.server, who, "Meetups.Get", &pb.GetMeetupRequest{ConversationId: o.tribe, Seq: o.seq}).Meetup
 }
 
 // countNotified counts the people whose latest notice has a reason.
@@ -57,13 +57,13 @@ func (o *meetupFixture) countNotified(why pb.PostNotice_Why) (n int) {
 
 func TestMeetups_LargeWaitlistIsProcessedInPages(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 351, &pb.CreateGatheringRequest{Seats: 10})
+	o := newMeetupFixture(t, 351, &pb.CreateMeetupRequest{Seats: 10})
 	for i, p := range o.people[1:] {
 		if got, want := o.rsvp(p, pb.Attendance_GOING).Place, max(0, i-9); int(got) != want {
 			t.Fatalf("person %d waits on place %d, want %d", i, got, want)
 		}
 	}
-	do[*pb.ChangeGatheringResponse](o.server, o.people[0], "Gatherings.Change", &pb.ChangeGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Seats: proto.Uint32(330)})
+	do[*pb.ChangeMeetupResponse](o.server, o.people[0], "Meetups.Change", &pb.ChangeMeetupRequest{ConversationId: o.tribe, Seq: o.seq, Seats: proto.Uint32(330)})
 	o.WaitAndSettle(time.Second)
 	if last, next := o.get(o.people[330]), o.get(o.people[331]); last.Going != 330 || last.Address == "" || next.Mine.Place != 1 || next.Address != "" || o.countNotified(pb.PostNotice_SEATED) != 320 {
 		t.Errorf("with 330 seats %d were told, the last to get one has %v, and the next %v", o.countNotified(pb.PostNotice_SEATED), last, next)
@@ -80,13 +80,13 @@ func TestMeetups_LargeWaitlistIsProcessedInPages(t *testing.T) {
 // The tells of a tribe wait in one line, with those of its bans and erasures.
 func TestMeetups_RepeatedReschedulingNotifiesOnce(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 200, &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 200, &pb.CreateMeetupRequest{})
 	for _, p := range o.people[1:] {
 		o.rsvp(p, pb.Attendance_GOING)
 	}
 	for minute := range 10 {
 		starts := fmt.Sprintf("2026-01-10T11:0%d", minute)
-		do[*pb.MoveGatheringResponse](o.server, o.people[0], "Gatherings.Move", &pb.MoveGatheringRequest{ConversationId: o.tribe, Seq: o.seq, Starts: starts, Ends: "2026-01-10T12:00"})
+		do[*pb.MoveMeetupResponse](o.server, o.people[0], "Meetups.Move", &pb.MoveMeetupRequest{ConversationId: o.tribe, Seq: o.seq, Starts: starts, Ends: "2026-01-10T12:00"})
 	}
 	if n := o.countNotified(pb.PostNotice_RESCHEDULED); n != 30 {
 		t.Errorf("the moves themselves have told %d people, want one page", n)
@@ -98,7 +98,7 @@ func TestMeetups_RepeatedReschedulingNotifiesOnce(t *testing.T) {
 
 func TestMeetups_DeletionNotifiesAttendees(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 251, &pb.CreateGatheringRequest{Seats: 120})
+	o := newMeetupFixture(t, 251, &pb.CreateMeetupRequest{Seats: 120})
 	for _, p := range o.people[1:250] {
 		o.rsvp(p, pb.Attendance_GOING)
 	}
@@ -111,7 +111,7 @@ func TestMeetups_DeletionNotifiesAttendees(t *testing.T) {
 
 func TestMeetups_ErasureFreesSeatAndDeletesAddress(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{Seats: 1})
+	o := newMeetupFixture(t, 4, &pb.CreateMeetupRequest{Seats: 1})
 	o.SetLimit("account_delete_messages", false)
 	o.rsvp(o.people[1], pb.Attendance_GOING)
 	o.rsvp(o.people[2], pb.Attendance_GOING)
@@ -129,30 +129,30 @@ func TestMeetups_ErasureFreesSeatAndDeletesAddress(t *testing.T) {
 // Somebody who has answered for as many dates as they can must still be able to leave, or be banned.
 func TestMeetups_FullTribeStaysWithinLimits(t *testing.T) {
 	t.Parallel()
-	long := &pb.CreateGatheringRequest{Description: strings.Repeat("\"🛶", 500), Address: strings.Repeat("🛶", 300), Seats: 1, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}
+	long := &pb.CreateMeetupRequest{Description: strings.Repeat("\"🛶", 500), Address: strings.Repeat("🛶", 300), Seats: 1, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}
 	o := newMeetupFixture(t, 3, long)
 	seqs, refused := []uint64{o.seq}, (*entity.Error)(nil)
 	for refused == nil {
 		var reply proto.Message
-		if reply, refused = o.Try(o.people[0], "Gatherings.Create", o.withDefaults(long)); refused == nil {
-			seqs = append(seqs, reply.(*pb.CreateGatheringResponse).Seq)
+		if reply, refused = o.Try(o.people[0], "Meetups.Create", o.withDefaults(long)); refused == nil {
+			seqs = append(seqs, reply.(*pb.CreateMeetupResponse).Seq)
 		}
 	}
 	if len(seqs) != 100 || refused.Code != entity.TooLarge {
-		t.Fatalf("after %d gatherings: %v; want 100, and too_large", len(seqs), refused)
+		t.Fatalf("after %d meetups: %v; want 100, and too_large", len(seqs), refused)
 	}
 	for _, p := range o.people[1:] {
 		for i := range 121 {
-			req := &pb.AnswerGatheringRequest{ConversationId: o.tribe, Seq: seqs[i%100], Date: uint32(1 + i/100), State: pb.Attendance_GOING}
-			if _, refused := o.Try(p, "Gatherings.Answer", req); (refused != nil) != (i == 120) {
+			req := &pb.AnswerMeetupRequest{ConversationId: o.tribe, Seq: seqs[i%100], Date: uint32(1 + i/100), State: pb.Attendance_GOING}
+			if _, refused := o.Try(p, "Meetups.Answer", req); (refused != nil) != (i == 120) {
 				t.Fatalf("answer %d: %v", i+1, refused)
 			}
 		}
 	}
 	for method, req := range map[string]proto.Message{
-		"Gatherings.List":     &pb.ListGatheringsRequest{ConversationId: o.tribe, Limit: 50},
-		"Gatherings.Mine":     &pb.MyGatheringsRequest{},
-		"Gatherings.Download": &pb.DownloadGatheringRequest{ConversationId: o.tribe, Seq: o.seq},
+		"Meetups.List":     &pb.ListMeetupsRequest{ConversationId: o.tribe, Limit: 50},
+		"Meetups.Mine":     &pb.MyMeetupsRequest{},
+		"Meetups.Download": &pb.DownloadMeetupRequest{ConversationId: o.tribe, Seq: o.seq},
 	} {
 		for _, p := range o.people {
 			if encoded, _ := wire.AppendJSON(nil, do[proto.Message](o.server, p, method, req)); len(encoded) > 256<<10 {
@@ -168,16 +168,16 @@ func TestMeetups_FullTribeStaysWithinLimits(t *testing.T) {
 
 func TestMeetups_DatesArePaginatedInOrder(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 5}})
+	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 5}})
 	for _, readers := range []pb.Readers_Kind{pb.Readers_ONLY_ME, pb.Readers_MEMBERS} {
-		do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{
+		do[*pb.CreateMeetupResponse](o.server, o.people[0], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{
 			Title: readers.String(), Readers: &pb.Readers{Kind: readers}, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Interval: 2, Times: 2},
 		}))
 	}
 	var got []string
-	for req := (&pb.ListGatheringsRequest{ConversationId: o.tribe, Limit: 3}); ; {
-		page := do[*pb.ListGatheringsResponse](o.server, o.people[1], "Gatherings.List", req)
-		for _, item := range page.Gatherings {
+	for req := (&pb.ListMeetupsRequest{ConversationId: o.tribe, Limit: 3}); ; {
+		page := do[*pb.ListMeetupsResponse](o.server, o.people[1], "Meetups.List", req)
+		for _, item := range page.Meetups {
 			got = append(got, fmt.Sprint(item.Title[:1], item.Date))
 		}
 		if req.Cursor = page.Cursor; page.Cursor == "" {
@@ -193,22 +193,22 @@ func TestMeetups_RemovedAttendeeCanBeReadmitted(t *testing.T) {
 	t.Parallel()
 	p := newPushFixture(t)
 	tribe, seq := p.createMutedMeetup()
-	p.run("ann", "Gatherings.TurnAway", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
-	if away := p.run("ann", "Gatherings.People", "conversation_id: %d seq: %d state: TURNED_AWAY", tribe, seq).(*pb.GatheringPeopleResponse).People; len(away) != 1 {
+	p.run("ann", "Meetups.TurnAway", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
+	if away := p.run("ann", "Meetups.People", "conversation_id: %d seq: %d state: TURNED_AWAY", tribe, seq).(*pb.MeetupPeopleResponse).People; len(away) != 1 {
 		t.Errorf("turned away are %v, want bob", away)
 	}
-	p.run("ann", "Gatherings.TurnAway", `conversation_id: %d seq: %d user_id: "bob" undo: true`, tribe, seq)
-	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
+	p.run("ann", "Meetups.TurnAway", `conversation_id: %d seq: %d user_id: "bob" undo: true`, tribe, seq)
+	p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 }
 
 func TestMeetups_NewMemberDoesNotSeePrivateAttendee(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 4, &pb.CreateMeetupRequest{})
 	open, reserved, eve := o.people[1], o.people[2], o.people[3]
 	do[*pb.SetPrivacyResponse](o.server, reserved, "Privacy.Set", &pb.SetPrivacyRequest{Act: pb.Act_SEE_PROFILE, Audience: pb.Audience_ACQUAINTED})
 	o.rsvp(open, pb.Attendance_GOING)
 	o.rsvp(reserved, pb.Attendance_GOING)
-	got := do[*pb.GatheringPeopleResponse](o.server, eve, "Gatherings.People", &pb.GatheringPeopleRequest{ConversationId: o.tribe, Seq: o.seq}).People
+	got := do[*pb.MeetupPeopleResponse](o.server, eve, "Meetups.People", &pb.MeetupPeopleRequest{ConversationId: o.tribe, Seq: o.seq}).People
 	if len(got) != 1 || got[0].UserId != open.User {
 		t.Errorf("she sees %v, want only %s", got, open.User)
 	}
@@ -217,10 +217,10 @@ func TestMeetups_NewMemberDoesNotSeePrivateAttendee(t *testing.T) {
 // Anybody who has its address can ask for it many times at once, and not read the answers.
 func TestMeetups_CalendarSizeIsBounded(t *testing.T) {
 	t.Parallel()
-	long := &pb.CreateGatheringRequest{Description: strings.Repeat("🛶", 1000), Address: strings.Repeat("🛶", 300), Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}
+	long := &pb.CreateMeetupRequest{Description: strings.Repeat("🛶", 1000), Address: strings.Repeat("🛶", 300), Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}
 	o := newMeetupFixture(t, 1, long)
 	for range 9 {
-		do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.withDefaults(long))
+		do[*pb.CreateMeetupResponse](o.server, o.people[0], "Meetups.Create", o.withDefaults(long))
 	}
 	if got := doAsServer[*pb.ReadCalendarResponse](o.server, o.people[0], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar; len(got) > 400<<10 || !strings.Contains(got, "Paddle") {
 		t.Errorf("it has %d bytes", len(got))
@@ -229,10 +229,10 @@ func TestMeetups_CalendarSizeIsBounded(t *testing.T) {
 
 func TestMeetups_FloodKeepsAnsweredDatesInCalendar(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 3, &pb.CreateGatheringRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
+	o := newMeetupFixture(t, 3, &pb.CreateMeetupRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
 	o.rsvp(o.people[1], pb.Attendance_GOING)
 	for range 10 {
-		do[*pb.CreateGatheringResponse](o.server, o.people[2], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}))
+		do[*pb.CreateMeetupResponse](o.server, o.people[2], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 53}}))
 	}
 	if got := doAsServer[*pb.ReadCalendarResponse](o.server, o.people[1], &pb.ReadCalendarRequest{TribeId: o.tribe}).Calendar; strings.Count(got, "SUMMARY:Real") != 1 {
 		t.Error("it is missing, or there twice")
@@ -241,22 +241,22 @@ func TestMeetups_FloodKeepsAnsweredDatesInCalendar(t *testing.T) {
 
 func TestMeetups_FewMembersCannotExhaustQuota(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 16, &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 16, &pb.CreateMeetupRequest{})
 	for _, p := range o.people[1:15] {
 		for range 20 {
-			_, _ = o.Try(p, "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{}))
+			_, _ = o.Try(p, "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{}))
 		}
 	}
-	do[*pb.CreateGatheringResponse](o.server, o.people[15], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{}))
+	do[*pb.CreateMeetupResponse](o.server, o.people[15], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{}))
 }
 
 func TestMeetups_CannotOutlastPostOrFile(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{})
 	o.SetLimits(map[string]any{"message_life": 720 * time.Hour, "file_life": 168 * time.Hour})
 	ann := o.people[0]
-	if _, refused := o.Try(ann, "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})); refused == nil {
-		t.Error("a gathering is accepted that its post will not live to see")
+	if _, refused := o.Try(ann, "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})); refused == nil {
+		t.Error("a meetup is accepted that its post will not live to see")
 	}
 	for day, accepted := range map[int]bool{3: true, 10: false} {
 		req := &pb.ScheduleRequest{ConversationId: o.tribe, Content: o.uploadImage(ann), At: time.Date(2026, 1, day, 0, 0, 0, 0, time.UTC).UnixMilli()}
@@ -269,9 +269,9 @@ func TestMeetups_CannotOutlastPostOrFile(t *testing.T) {
 func TestMeetups_PastDatesLeaveRoomInCalendar(t *testing.T) {
 	t.Parallel()
 	for series, description := range map[int]string{19: "", 6: strings.Repeat("ж", 1000)} {
-		o := newMeetupFixture(t, 2, &pb.CreateGatheringRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
+		o := newMeetupFixture(t, 2, &pb.CreateMeetupRequest{Title: "Real", Starts: "2026-06-10T10:00", Ends: "2026-06-10T12:00"})
 		for range series {
-			do[*pb.CreateGatheringResponse](o.server, o.people[0], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{Description: description, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 28}}))
+			do[*pb.CreateMeetupResponse](o.server, o.people[0], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Description: description, Repetition: &pb.Repetition{Every: pb.Repetition_DAY, Times: 28}}))
 		}
 		o.WaitAndSettle(38 * 24 * time.Hour)
 		for i, tribe := range []uint64{0, o.tribe} {
@@ -284,16 +284,16 @@ func TestMeetups_PastDatesLeaveRoomInCalendar(t *testing.T) {
 
 func TestMeetups_CancellationFreesQuota(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 1, &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 1, &pb.CreateMeetupRequest{})
 	for range 99 {
-		o.create(o.people[0], &pb.CreateGatheringRequest{})
+		o.create(o.people[0], &pb.CreateMeetupRequest{})
 	}
 	hasRoom := func() bool {
-		_, refused := o.Try(o.people[0], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{}))
+		_, refused := o.Try(o.people[0], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{}))
 		return refused == nil
 	}
 	before := hasRoom()
-	do[*pb.CancelGatheringResponse](o.server, o.people[0], "Gatherings.Cancel", &pb.CancelGatheringRequest{ConversationId: o.tribe, Seq: o.seq})
+	do[*pb.CancelMeetupResponse](o.server, o.people[0], "Meetups.Cancel", &pb.CancelMeetupRequest{ConversationId: o.tribe, Seq: o.seq})
 	if after := hasRoom(); before || !after {
 		t.Errorf("there is room = %v with 100 to come, and %v when one is called off", before, after)
 	}
@@ -301,11 +301,11 @@ func TestMeetups_CancellationFreesQuota(t *testing.T) {
 
 func TestMeetups_HiddenMeetupsDoNotUsePublicQuota(t *testing.T) {
 	t.Parallel()
-	o := newMeetupFixture(t, 7, &pb.CreateGatheringRequest{})
+	o := newMeetupFixture(t, 7, &pb.CreateMeetupRequest{})
 	for _, p := range o.people[1:6] {
 		for range 20 {
-			o.Try(p, "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}))
+			o.Try(p, "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{Readers: &pb.Readers{Kind: pb.Readers_ONLY_ME}}))
 		}
 	}
-	do[*pb.CreateGatheringResponse](o.server, o.people[6], "Gatherings.Create", o.withDefaults(&pb.CreateGatheringRequest{}))
+	do[*pb.CreateMeetupResponse](o.server, o.people[6], "Meetups.Create", o.withDefaults(&pb.CreateMeetupRequest{}))
 }

@@ -26,18 +26,18 @@ func (p *pushFixture) createMutedThread() (tribe, post, thread uint64) {
 	return tribe, post, p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, post).(*pb.OpenThreadResponse).ConversationId
 }
 
-// createMutedMeetup returns a muted tribe, and a gathering in a month for which bob has a seat.
+// createMutedMeetup returns a muted tribe, and a meetup in a month for which bob has a seat.
 func (p *pushFixture) createMutedMeetup() (tribe, seq uint64) {
 	tribe = p.createJoinedTribe()
 	p.mute(tribe)
-	seq = p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00"`, tribe).(*pb.CreateGatheringResponse).Seq
-	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
+	seq = p.run("ann", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00"`, tribe).(*pb.CreateMeetupResponse).Seq
+	p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 	return tribe, seq
 }
 
 // reschedule moves an outing to another day of its month.
 func (p *pushFixture) reschedule(tribe, seq uint64, day int) {
-	p.run("ann", "Gatherings.Move", `conversation_id: %d seq: %d date: 1 starts: "2026-02-%dT10:00" ends: "2026-02-%[3]dT11:00"`, tribe, seq, day)
+	p.run("ann", "Meetups.Move", `conversation_id: %d seq: %d date: 1 starts: "2026-02-%dT10:00" ends: "2026-02-%[3]dT11:00"`, tribe, seq, day)
 	p.WaitAndSettle(time.Second)
 }
 
@@ -154,7 +154,7 @@ func TestNotices_ReschedulingIsThrottled(t *testing.T) {
 	p.WaitAndSettle(3 * 24 * time.Hour)
 	p.reschedule(tribe, seq, 13)
 	p.want("days later, and he has never looked", moved)
-	p.run("ann", "Gatherings.Cancel", "conversation_id: %d seq: %d", tribe, seq)
+	p.run("ann", "Meetups.Cancel", "conversation_id: %d seq: %d", tribe, seq)
 	p.WaitAndSettle(time.Second)
 	p.want("called off", "Paddlers|An event was called off")
 	thread := p.run("ann", "Comments.Open", "conversation_id: %d seq: %d", tribe, seq).(*pb.OpenThreadResponse).ConversationId
@@ -170,17 +170,17 @@ func TestNotices_MembersLearnOfDissolution(t *testing.T) {
 	p := newPushFixture(t)
 	tribe, seq := p.createMutedMeetup()
 	isOff := func() bool {
-		return p.run("bob", "Gatherings.Get", "conversation_id: %d seq: %d", tribe, seq).(*pb.GetGatheringResponse).Gathering.Cancelled
+		return p.run("bob", "Meetups.Get", "conversation_id: %d seq: %d", tribe, seq).(*pb.GetMeetupResponse).Meetup.Cancelled
 	}
 	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
 	p.WaitAndSettle(time.Second)
 	if p.want("dissolved", "Paddlers|A tribe of yours was dissolved"); !isOff() {
-		t.Error("a gathering after the end of its tribe is still on")
+		t.Error("a meetup after the end of its tribe is still on")
 	}
 	p.run("ann", "Tribes.Restore", "conversation_id: %d", tribe)
 	p.WaitAndSettle(time.Second)
 	if p.want("restored", retracted); isOff() {
-		t.Error("the gathering stays off")
+		t.Error("the meetup stays off")
 	}
 	p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
 	p.WaitAndSettle(2 * time.Hour)
@@ -479,8 +479,8 @@ func TestNotices_NoReminderAfterDissolution(t *testing.T) {
 	for starts, want := range map[string]string{"2026-01-07T20": "[TOMORROW DISSOLVED]", "2026-01-08T10": "[DISSOLVED]"} {
 		p := newPushFixture(t)
 		tribe := p.createJoinedTribe()
-		seq := p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "%s:00" ends: "%[2]s:30"`, tribe, starts).(*pb.CreateGatheringResponse).Seq
-		p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
+		seq := p.run("ann", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "%s:00" ends: "%[2]s:30"`, tribe, starts).(*pb.CreateMeetupResponse).Seq
+		p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 		p.run("ann", "Tribes.Dissolve", "conversation_id: %d", tribe)
 		p.WaitAndSettle(time.Second)
 		p.WaitAndSettle((6*24 + 12) * time.Hour)

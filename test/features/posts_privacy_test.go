@@ -127,7 +127,7 @@ func TestPosts_PublicPageNeedsInformedAuthor(t *testing.T) {
 func TestPosts_RestrictedVotesAndAnswersStayRestricted(t *testing.T) {
 	t.Parallel()
 	chosen := func(ids ...string) *pb.Readers { return &pb.Readers{Kind: pb.Readers_CHOSEN, UserIds: ids} }
-	o := newMeetupFixture(t, 4, &pb.CreateGatheringRequest{Readers: chosen("person1")})
+	o := newMeetupFixture(t, 4, &pb.CreateMeetupRequest{Readers: chosen("person1")})
 	author, guest := o.people[0], o.people[1]
 	poll := do[*pb.CreatePollResponse](o.server, author, "Polls.Create", &pb.CreatePollRequest{ConversationId: o.tribe, Question: "Quit?", Options: []string{"yes", "no"}, Readers: chosen("person1")}).Seq
 	do[*pb.PollVoteResponse](o.server, guest, "Polls.Vote", &pb.PollVoteRequest{ConversationId: o.tribe, Seq: poll, Options: []uint32{1}})

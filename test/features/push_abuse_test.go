@@ -87,14 +87,14 @@ func TestPush_BlockedModeratorsCancellationsPushOnce(t *testing.T) {
 	tribe := p.createJoinedTribe()
 	p.mute(tribe)
 	p.run("cat", "Groups.Join", "conversation_id: %d", tribe)
-	seq := p.run("cat", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00" repetition {every: WEEK times: 12}`, tribe).(*pb.CreateGatheringResponse).Seq
+	seq := p.run("cat", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-02-02T10:00" ends: "2026-02-02T11:00" repetition {every: WEEK times: 12}`, tribe).(*pb.CreateMeetupResponse).Seq
 	for date := 1; date <= 12; date++ {
-		p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d date: %d state: GOING", tribe, seq, date)
+		p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d date: %d state: GOING", tribe, seq, date)
 	}
 	p.run("bob", "Privacy.Block", `user_id: "ann"`)
 	if n := p.countPushesOvernight(func(i int) {
 		if i%8 == 0 {
-			p.run("ann", "Gatherings.Cancel", "conversation_id: %d seq: %d date: %d", tribe, seq, 1+i/8)
+			p.run("ann", "Meetups.Cancel", "conversation_id: %d seq: %d date: %d", tribe, seq, 1+i/8)
 		}
 	}); n != 1 {
 		t.Errorf("it has rung %d times", n)
@@ -218,13 +218,13 @@ func TestPush_OrganiserCannotTrapOrSpamGuest(t *testing.T) {
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.mute(tribe)
-	seq := p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-01T01:00" ends: "2026-01-01T02:00"`, tribe).(*pb.CreateGatheringResponse).Seq
-	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
-	p.run("ann", "Gatherings.CheckIn", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
+	seq := p.run("ann", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-01T01:00" ends: "2026-01-01T02:00"`, tribe).(*pb.CreateMeetupResponse).Seq
+	p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
+	p.run("ann", "Meetups.CheckIn", `conversation_id: %d seq: %d user_id: "bob"`, tribe, seq)
 	if n := p.countPushesOvernight(func(i int) { p.reschedule(tribe, seq, 10+i%2) }); n > 13 {
 		t.Errorf("it has rung %d times", n)
 	}
-	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: NOT_GOING", tribe, seq)
+	p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: NOT_GOING", tribe, seq)
 }
 
 func TestPush_ChannelIsSilentIfOwnerIsBlocked(t *testing.T) {

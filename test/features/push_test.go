@@ -537,8 +537,8 @@ func TestPush_MeetupChangesBypassMute(t *testing.T) {
 	p := newPushFixture(t)
 	tribe := p.createJoinedTribe()
 	p.run("bob", "Dialogs.SetMuted", "conversation_id: %d until: %d", tribe, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli())
-	seq := p.run("ann", "Gatherings.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-02T10:00" ends: "2026-01-02T11:00"`, tribe).(*pb.CreateGatheringResponse).Seq
-	p.run("bob", "Gatherings.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
+	seq := p.run("ann", "Meetups.Create", `conversation_id: %d title: "Walk" zone: "UTC" starts: "2026-01-02T10:00" ends: "2026-01-02T11:00"`, tribe).(*pb.CreateMeetupResponse).Seq
+	p.run("bob", "Meetups.Answer", "conversation_id: %d seq: %d state: GOING", tribe, seq)
 	p.WaitAndSettle(10 * time.Hour)
 	p.wantSent("a day before", p.dueDevices(), "Paddlers|An event is tomorrow")
 	p.WaitAndSettle(23 * time.Hour)

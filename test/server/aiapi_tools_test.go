@@ -78,8 +78,8 @@ func TestKithsToolsShowAModelOnlyWhatWasGrantedAndIsAllowed(t *testing.T) {
 	seq := w.send("bob-canary", tribe, promptInjection)
 	w.send("cat-canary", tribe, "ferry canary")
 	day := time.Now().AddDate(0, 0, 3).Format(time.DateOnly)
-	const gathering = `{"conversation_id":%s,"request_id":"e","title":%q,"starts":"%sT10:00","ends":"%[3]sT11:00","zone":"UTC","address":"canary pier"}`
-	w.callOK("ann", "Gatherings.Create", gathering, tribe, "Paddle", day)
+	const meetup = `{"conversation_id":%s,"request_id":"e","title":%q,"starts":"%sT10:00","ends":"%[3]sT11:00","zone":"UTC","address":"canary pier"}`
+	w.callOK("ann", "Meetups.Create", meetup, tribe, "Paddle", day)
 
 	w.wantToolResults("search_messages ferry", `{"note":"The person has allowed you to read nothing. They can do so in the app."}`)
 	w.grant(`"scope":"CONVERSATION","conversation_id":%s`, tribe)
@@ -113,7 +113,7 @@ func TestKithsToolsKeepToTheRangeOrTheMessagesOfAGrant(t *testing.T) {
 		return after
 	}
 	day := time.Now().AddDate(0, 0, 3).Format(time.DateOnly)
-	w.callOK("ann", "Gatherings.Create", `{"conversation_id":%s,"request_id":"e","title":"canary","starts":"%sT10:00","ends":"%[2]sT11:00","zone":"UTC"}`, tribe, day)
+	w.callOK("ann", "Meetups.Create", `{"conversation_id":%s,"request_id":"e","title":"canary","starts":"%sT10:00","ends":"%[2]sT11:00","zone":"UTC"}`, tribe, day)
 	w.send("bob-canary", tribe, "ferry canary")
 	since := next()
 	seq := w.send("bob-canary", tribe, "The ferry leaves at nine")

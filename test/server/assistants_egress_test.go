@@ -114,9 +114,9 @@ func TestAConsentEndsWhenAnotherProviderGetsTheData(t *testing.T) {
 func TestAModelIsShownTheCommentsDatesAndLinksOfATribe(t *testing.T) {
 	w := newAIFixture(t, fake.New())
 	tribe, day := w.createHarbourTribe(), time.Now().AddDate(0, 0, 30).Format(time.DateOnly)
-	const gathering = `{"conversation_id":%s,"request_id":%q,"title":%[2]q,"starts":"%sT06:00","ends":"%[3]sT07:30","zone":"Asia/Tokyo","address":"canary pier"}`
-	w.callOK("ann", "Gatherings.Create", gathering, tribe, "Dawn paddle", day)
-	w.callOK("ann", "Gatherings.Cancel", `{"conversation_id":%s,"seq":%s}`, tribe, w.callOK("ann", "Gatherings.Create", gathering, tribe, "Regatta", day).Field("seq"))
+	const meetup = `{"conversation_id":%s,"request_id":%q,"title":%[2]q,"starts":"%sT06:00","ends":"%[3]sT07:30","zone":"Asia/Tokyo","address":"canary pier"}`
+	w.callOK("ann", "Meetups.Create", meetup, tribe, "Dawn paddle", day)
+	w.callOK("ann", "Meetups.Cancel", `{"conversation_id":%s,"seq":%s}`, tribe, w.callOK("ann", "Meetups.Create", meetup, tribe, "Regatta", day).Field("seq"))
 	comments := func(user, readers, text string) (post, thread string) {
 		post = w.callOK(user, "Messages.Send", `{"conversation_id":%s,"readers":{"kind":%q},"content":{"text":{"text":%q}}}`, tribe, readers, text).Field("seq")
 		return post, w.callOK(user, "Comments.Open", `{"conversation_id":%s,"seq":%s}`, tribe, post).Field("conversation_id")
@@ -136,7 +136,7 @@ func TestAModelIsShownTheCommentsDatesAndLinksOfATribe(t *testing.T) {
 	left := strings.ReplaceAll(a.lastModelInput(), `\"`, `"`)
 	wantContains(t, "what has left", left, day+" 06:00", day+" 07:30", "Asia/Tokyo", `"comment_on":3`, "north slipway", "https://example.com/tides", "!canary")
 	if _, after, _ := strings.Cut(left, "Regatta"); strings.Count(left, "called_off") != 1 || !strings.Contains(after, "called_off") {
-		t.Errorf("the model has got %s, want the second gathering called off", left)
+		t.Errorf("the model has got %s, want the second meetup called off", left)
 	}
 	w.callOK("ann", "Assistants.Receipt", `{"conversation_id":%s,"seq":%d}`, talk, question+2).
 		Want(t, 200, fmt.Sprintf(`{"conversation_id":%s,"seq":%s,"under":%s,"post":%s}`, thread, comment, tribe, post)).Want(t, 200, `"left_out":1`)

@@ -19,13 +19,13 @@ func TestACodeForTheDoorIsNobodyElsesAfterARestore(t *testing.T) {
 		s.MustCall(t, user, "Groups.Join", fmt.Sprintf(`{"conversation_id":%s}`, tribe.ID), new(json.RawMessage))
 	}
 	in := func(d time.Duration) string { return time.Now().UTC().Add(d).Format("2006-01-02T15:04") }
-	s.MustCall(t, "ann", "Gatherings.Create", fmt.Sprintf(`{"conversation_id":%s,"title":"Trip","zone":"UTC","starts":%q,"ends":%q}`, tribe.ID, in(time.Hour/2), in(time.Hour)), &made)
+	s.MustCall(t, "ann", "Meetups.Create", fmt.Sprintf(`{"conversation_id":%s,"title":"Trip","zone":"UTC","starts":%q,"ends":%q}`, tribe.ID, in(time.Hour/2), in(time.Hour)), &made)
 	backup, _ := s.backUp(t, "before")
-	data, gathering := s.newDataDirWithKeys(t), fmt.Sprintf(`"conversation_id":%s,"seq":%d`, tribe.ID, made.Seq)
+	data, meetup := s.newDataDirWithKeys(t), fmt.Sprintf(`"conversation_id":%s,"seq":%d`, tribe.ID, made.Seq)
 	must(t, restore(backup, data))
 	codeOf := func(s *testServer, user string) string {
-		s.MustCall(t, user, "Gatherings.Answer", `{`+gathering+`,"state":"GOING"}`, new(json.RawMessage))
-		out, err := s.Call(user, "Gatherings.Get", `{`+gathering+`}`)
+		s.MustCall(t, user, "Meetups.Answer", `{`+meetup+`,"state":"GOING"}`, new(json.RawMessage))
+		out, err := s.Call(user, "Meetups.Get", `{`+meetup+`}`)
 		must(t, err)
 		return regexp.MustCompile(`"code":"[^"]+"`).FindString(out)
 	}

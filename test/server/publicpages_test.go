@@ -123,18 +123,18 @@ func TestHostileWordsStayWords(t *testing.T) {
 	}
 }
 
-func TestThePageOfAGatheringHasItsAreaButNeitherItsAddressNorItsPeople(t *testing.T) {
+func TestThePageOfAMeetupHasItsAreaButNeitherItsAddressNorItsPeople(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	w, bob := s.clientFor(t, "ann").createTribe("Paddlers", ""), s.clientFor(t, "bob")
 	day := time.Now().AddDate(0, 0, 9).Format(time.DateOnly)
 	announce := func(title, readers string) string {
-		return w.call("Gatherings.Create", `{"conversation_id":%s,"title":%q,"starts":"%sT07:30","ends":"%[3]sT11:00","zone":"Asia/Hong_Kong",
+		return w.call("Meetups.Create", `{"conversation_id":%s,"title":%q,"starts":"%sT07:30","ends":"%[3]sT11:00","zone":"Asia/Hong_Kong",
 			"area":"881fb46625fffff","address":"Slipway 7","seats":3,"readers":{"kind":%q}}`, w.id, title, day, readers).Field("seq")
 	}
 	seq, _ := announce("Dawn paddle", "PUBLIC"), announce("Committee", "MEMBERS")
 	bob.call("Profiles.Change", `{"first_name":"Robert"}`)
 	bob.call("Groups.Join", `{"conversation_id":%s}`, w.id)
-	bob.call("Gatherings.Answer", `{"conversation_id":%s,"seq":%s,"state":"GOING"}`, w.id, seq)
+	bob.call("Meetups.Answer", `{"conversation_id":%s,"seq":%s,"state":"GOING"}`, w.id, seq)
 	for _, path := range []string{w.path, w.path + "/" + seq} {
 		things := structuredData(t, s.anonymousClient(t).request("GET", path, nil).Want(t, 200, "Free seats: 2").WantNot(t, "Slipway", "Robert", "Committee"))
 		if event := things[len(things)-1]; event["@type"] != "Event" || event["startDate"] != day+"T07:30:00+08:00" || !strings.Contains(fmt.Sprint(event["location"]), "latitude:48.8") {

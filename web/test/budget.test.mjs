@@ -25,7 +25,7 @@ for (const [locale, language] of Object.entries({ en: 'English', ru: 'Russian', 
       const [starts, ends] = [24, 26].map((hours) =>
         new Date(Date.now() + hours * 3_600_000).toISOString().slice(0, 16),
       );
-      await ann.call('Gatherings.Create', {
+      await ann.call('Meetups.Create', {
         request_id: 'swim',
         conversation_id: meeting,
         title: 'Swim',

@@ -76,14 +76,14 @@ story(
       [true, false, false],
       'the area is sent, and the point is not',
     );
-    const [{ seq }] = (await dan.call('Gatherings.List', { conversation_id })).gatherings;
+    const [{ seq }] = (await dan.call('Meetups.List', { conversation_id })).meetups;
 
     const next = card(bob, 'Next event');
     await card(bob, 'Dawn swim').getByRole('checkbox', { name: 'Don’t list me' }).check(); // It holds on the other card, too.
     await button(next, 'Going').dblclick();
     await next.getByText('Sha Ha slipway').waitFor();
-    assert.equal((await dan.call('Gatherings.People', { conversation_id, seq })).people, undefined);
-    await dan.call('Gatherings.Answer', { conversation_id, seq, state: 'GOING' });
+    assert.equal((await dan.call('Meetups.People', { conversation_id, seq })).people, undefined);
+    await dan.call('Meetups.Answer', { conversation_id, seq, state: 'GOING' });
     await card(ann, 'Dawn swim').getByText('2 going · Full').waitFor();
 
     await goes(cat, `#/t/${conversation_id}`);
@@ -146,8 +146,8 @@ story(
     await button(sheet(ann), 'Announce').click();
     const rows = (p) => p.page.getByRole('listitem').getByRole('link', { name: /^Sauna/ });
     await until(3, () => rows(ann).count());
-    const [{ seq }] = (await cat.call('Gatherings.List', { conversation_id })).gatherings;
-    await cat.call('Gatherings.Answer', { conversation_id, seq, state: 'GOING' });
+    const [{ seq }] = (await cat.call('Meetups.List', { conversation_id })).meetups;
+    await cat.call('Meetups.Answer', { conversation_id, seq, state: 'GOING' });
 
     await goes(bob, `#/t/${conversation_id}/${seq}`);
     const his = card(bob, 'Sauna');
@@ -203,14 +203,14 @@ story(
     await gone(button(sheet(ann), 'Check in Cat'));
     await until(
       'TURNED_AWAY',
-      async () => (await cat.call('Gatherings.Get', { conversation_id, seq })).gathering.mine.state,
+      async () => (await cat.call('Meetups.Get', { conversation_id, seq })).meetup.mine.state,
     );
     await button(sheet(ann), 'Turned away').click();
     await button(sheet(ann), 'Let back Cat').waitFor();
     await looked(world, ann, 'turned-away');
     await button(sheet(ann), 'Let back Cat').click();
     await sheet(ann).getByRole('status').getByText('Cat can answer again').waitFor();
-    await cat.call('Gatherings.Answer', { conversation_id, seq, state: 'GOING' });
+    await cat.call('Meetups.Answer', { conversation_id, seq, state: 'GOING' });
   },
 );
 
@@ -251,7 +251,7 @@ story(
   async (world) => {
     const { ann, bob, talk } = await world.chat();
     const conversation_id = await tribeOf(world, bob, ann);
-    const { seq } = await bob.call('Gatherings.Create', {
+    const { seq } = await bob.call('Meetups.Create', {
       request_id: 'picnic',
       conversation_id,
       title: 'Picnic',
@@ -302,7 +302,7 @@ story('an event that is on its way is not offered to be announced again', async 
   await sheet(ann).getByLabel('Title').fill('Picnic');
   ann.link.silence();
   await button(sheet(ann), 'Announce').click();
-  await until(1, async () => (await ann.call('Gatherings.List', { conversation_id })).gatherings?.length);
+  await until(1, async () => (await ann.call('Meetups.List', { conversation_id })).meetups?.length);
   await ann.page.keyboard.press('Escape');
   await button(ann.page, 'New event').click();
   assert.equal(await sheet(ann).getByLabel('Title').inputValue(), '');

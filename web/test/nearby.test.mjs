@@ -460,7 +460,7 @@ story('nearby: an admin puts a group on the map, and somebody who stays hidden f
     home: latLngToCell(60.39, 5.32, 6),
   });
   const day = new Date(Date.now() + 9 * 86_400_000).toISOString().slice(0, 10);
-  await cat.call('Gatherings.Create', {
+  await cat.call('Meetups.Create', {
     conversation_id: tribe,
     request_id: 'walk',
     title: 'Wet walk',

@@ -48,7 +48,7 @@ async function withEvents(ann, all) {
   for (const p of [ann, ...all.slice(1)]) await p.call('Groups.Join', { conversation_id });
   const at = (hours) => new Date(Date.now() + hours * 3_600_000).toISOString().replace(/\d\d:[\d.]+Z/, '30');
   const announces = async (p, title, hours, more, going) => {
-    const { seq } = await p.call('Gatherings.Create', {
+    const { seq } = await p.call('Meetups.Create', {
       request_id: title,
       conversation_id,
       title,
@@ -58,7 +58,7 @@ async function withEvents(ann, all) {
       ...more,
     });
     for (const other of going)
-      await other.call('Gatherings.Answer', {
+      await other.call('Meetups.Answer', {
         conversation_id,
         seq,
         state: 'GOING',
@@ -74,8 +74,8 @@ async function withEvents(ann, all) {
     { repetition: { every: 'WEEK', times: 8 }, seats: 6, guests: 2, address: 'By the lifeguard’s tower' },
     all,
   );
-  await ann.call('Gatherings.Cancel', { conversation_id, seq: series, date: 3 });
-  await tomas.call('Gatherings.Cancel', { conversation_id, seq: off });
+  await ann.call('Meetups.Cancel', { conversation_id, seq: series, date: 3 });
+  await tomas.call('Meetups.Cancel', { conversation_id, seq: off });
   await announces(tomas, 'New Year’s swim, no wetsuits', 400, {}, all.slice(2));
   const full = await announces(
     priya,
@@ -182,7 +182,7 @@ async function withTribes(ann, all) {
     },
     readers: { kind: 'PUBLIC' },
   });
-  await elena.call('Gatherings.Create', {
+  await elena.call('Meetups.Create', {
     ...rowers,
     title: 'Dawn row to the Île aux Cygnes',
     starts: `${inDays(9)}T06:30`,

@@ -8,7 +8,7 @@ import './cluster.test.mjs';
 import './tribes.test.mjs';
 import './reports.test.mjs';
 import './albums.test.mjs';
-import './gatherings.test.mjs';
+import './meetups.test.mjs';
 import './feed.test.mjs';
 import './assistant.test.mjs';
 import './talk.test.mjs';

@@ -19,7 +19,7 @@ const (
 	// maxThreads bounds the posts whose comments one Read looks at, and maxComments those of each. maxEffort bounds the comments
 	// of all, together with the people who are asked, so that the queries stay far below query_asks.
 	maxThreads, maxComments, maxEffort = 100, 100, 800
-	// maxDates bounds the dates of a gathering that a model is shown.
+	// maxDates bounds the dates of a meetup that a model is shown.
 	maxDates = 4
 	// maxTurns and maxTalkBytes bound the earlier talk that a model is shown.
 	maxTurns, maxTalkBytes = 10, 16 << 10
@@ -172,12 +172,12 @@ func passageText(egress *conversation.EgressFilter, s visibleMessage) string {
 
 func linkOf(c *pb.Content) *pb.Link { return cmp.Or(c.GetLink(), c.GetPost().GetLink()) }
 
-// datesOf returns the next dates of the gathering at a seq, or else its last. Its place is never shown.
+// datesOf returns the next dates of the meetup at a seq, or else its last. Its place is never shown.
 func datesOf(v *entity.View, seq uint64) (dates []*pb.PassageDate, zone string) {
 	if !conversation.HasPosts(v) {
 		return nil, ""
 	}
-	g, _ := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
+	g, _ := conversation.Meetups.Get(v, pb.MeetupKey{Seq: seq})
 	for i, d := range g.GetDates() {
 		if len(dates) < maxDates && (d.EndsAt > v.Now().UnixMilli() || i == len(g.Dates)-1) {
 			dates = append(dates, &pb.PassageDate{StartsAt: d.StartsAt, EndsAt: d.EndsAt, CalledOff: conversation.IsDateCancelled(v, d)})

@@ -170,8 +170,8 @@ func (s *logRange) examine(m *message) {
 	if s.me.Role == pb.Role_ROLE_UNSPECIFIED || !conversation.HasPosts(s.v) { // Who has left does not learn what has become of a post.
 		return
 	}
-	if g, _ := conversation.Gatherings.Get(s.v, pb.GatheringKey{Seq: m.Seq}); g.GetLastEndsAt() > s.v.Now().UnixMilli() {
-		m.addReason(pb.Highlight_GATHERING)
+	if g, _ := conversation.Meetups.Get(s.v, pb.MeetupKey{Seq: m.Seq}); g.GetLastEndsAt() > s.v.Now().UnixMilli() {
+		m.addReason(pb.Highlight_MEETUP)
 	}
 	thread, _ := entity.Ask[*pb.GlanceAtThreadResponse](s.v, &pb.GlanceAtThreadRequest{ConversationId: s.v.Self().ID, Seq: m.Seq}) // A damaged thread hides no post.
 	m.replies += thread.GetTotal()

@@ -80,7 +80,7 @@ func (m *message) computeScore(topics int) {
 	const enough = 10 // replies or reactions
 	for _, reason := range m.reasons {
 		m.score += [...]int{
-			pb.Highlight_MENTIONS_YOU: 200, pb.Highlight_REPLIES_TO_YOU: 150, pb.Highlight_PINNED: 60, pb.Highlight_GATHERING: 50, pb.Highlight_POLL: 40,
+			pb.Highlight_MENTIONS_YOU: 200, pb.Highlight_REPLIES_TO_YOU: 150, pb.Highlight_PINNED: 60, pb.Highlight_MEETUP: 50, pb.Highlight_POLL: 40,
 			pb.Highlight_DISCUSSED: 14 + 4*int(min(m.replies, enough)), pb.Highlight_LIKED: 10 + 3*int(min(m.reactions, enough)),
 			pb.Highlight_UNANSWERED: 20, pb.Highlight_NAMES_A_TIME: 12, pb.Highlight_ON_TOPIC: 2 * topics,
 		}[reason]

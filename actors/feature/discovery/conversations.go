@@ -42,7 +42,7 @@ func keys(v *entity.View, req *pb.ShelfKeysRequest) (*pb.ShelfKeys, error) {
 
 func listingAt(v entity.Viewer, seq uint64) *listing {
 	if seq != 0 {
-		return gatheringListing(v, seq)
+		return meetupListing(v, seq)
 	}
 	return listingOf(v)
 }
@@ -56,7 +56,7 @@ func show(v *entity.View, req *pb.ShowDiscoveredRequest) (*pb.Discovered, error)
 		return nil, errNotListed()
 	}
 	if req.Seq != 0 {
-		return showGathering(v, req.Seq, l)
+		return showMeetup(v, req.Seq, l)
 	}
 	found := l.shown()
 	found.ConversationId, found.Members, found.JoinRule = v.Self().ID, l.members, conversation.Of(v).JoinRule
@@ -72,7 +72,7 @@ func isDiscoverable(v *entity.View, holder string) bool {
 }
 
 func review(tx *entity.Tx, req *pb.ReviewShelvedRequest) (*pb.ReviewShelvedResponse, error) {
-	seqs := slices.DeleteFunc(gatheringsAfter(tx, req.After, reviewBatch), func(seq uint64) bool { return req.Through != 0 && seq > req.Through })
+	seqs := slices.DeleteFunc(meetupsAfter(tx, req.After, reviewBatch), func(seq uint64) bool { return req.Through != 0 && seq > req.Through })
 	for _, seq := range seqs {
 		indexMeetup(tx, seq)
 	}

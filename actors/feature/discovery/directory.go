@@ -26,7 +26,7 @@ const (
 )
 
 var maxListed = policy.NewInt("listed_per_person", 20, policy.Setting[int]{Unit: "listings", Min: 1, Max: 1000,
-	About: "bounds the tribes, the channels and the gatherings of one person that strangers can find, each kind by itself. " +
+	About: "bounds the tribes, the channels and the meetups of one person that strangers can find, each kind by itself. " +
 		"Further ones work, and are listed if there is room when they next change. 20: more are usually advertising."})
 
 var (
@@ -37,7 +37,7 @@ var (
 // shardName has a space, which keeps it apart from usernames.
 func shardName(shard uint32) string { return fmt.Sprint("shelf ", shard) }
 
-// listsOf returns the rows that put an entry, which may be nil, into its lists: first by rank, and then, for a gathering, by time.
+// listsOf returns the rows that put an entry, which may be nil, into its lists: first by rank, and then, for a meetup, by time.
 func listsOf(key pb.ShelfEntryKey, entry *pb.ShelfEntry) (rows []pb.KeyedEntryKey) {
 	for _, hash := range entry.GetKeys() {
 		rows = append(rows, pb.KeyedEntryKey{Hash: hash, Place: uint64(entry.Rank)<<rankShift | key.Entry})

@@ -1,7 +1,7 @@
 // Package discovery searches and recommends public tribes, channels, meetups and pages.
 //
 // listing.go defines listings and their search keys, and directory.go stores them in shards.
-// conversations.go, gatherings.go and pages.go keep the directory up to date. discovery.go searches
+// conversations.go, meetups.go and pages.go keep the directory up to date. discovery.go searches
 // it and loads each hit from its entity. recommend.go searches for a user's tags and areas.
 package discovery
 
@@ -38,7 +38,7 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 	entity.After(reindexNow[*pb.RoleChanged]),
 	entity.After(reindexNow[*pb.AdminsChanged]),
 	entity.After(onMessagesExpired),
-	entity.After(postChanged[*pb.GatheringChanged]),
+	entity.After(postChanged[*pb.MeetupChanged]),
 	entity.After(postChanged[*pb.PostChanged]),
 	entity.After(postChanged[*pb.MessageRevoked]),
 	entity.After(reindexLater[*pb.GroupDissolved]),
@@ -70,12 +70,12 @@ var Feature = entity.Feature{Name: "discovery", Parts: []entity.Part{
 
 var enabled = policy.NewBool("discovery", true, policy.Setting[bool]{
 	Profiles: map[string]bool{"easemob": false},
-	About: "lets strangers search for listed tribes, open channels, public gatherings and listed pages, and get recommendations. It also lists the public pages for search engines. " +
+	About: "lets strangers search for listed tribes, open channels, public meetups and listed pages, and get recommendations. It also lists the public pages for search engines. " +
 		"What was made or changed while this was false is listed when it next changes. easemob: its apps decide themselves who finds what."})
 
 var perMinute = policy.NewInt("discoveries_per_minute", 30, policy.Setting[int]{Unit: "requests", Min: 1, Max: 100_000,
 	Profiles: map[string]int{"bench": 100_000},
-	About: "bounds how often one person looks for tribes, channels, gatherings and pages, or gets recommendations. Half of them may come at once, and the others are spread over the minute. " +
+	About: "bounds how often one person looks for tribes, channels, meetups and pages, or gets recommendations. Half of them may come at once, and the others are spread over the minute. " +
 		"30: enough for a person, and slow for whoever copies the directory."})
 
 const (
@@ -89,8 +89,8 @@ func find(tx *entity.Tx, req *pb.DiscoverRequest) (*pb.DiscoverResponse, error) 
 	if err := requireOffered(tx); err != nil {
 		return nil, err
 	}
-	if user.IsMinor(tx) && (req.District != "" || req.Kind == pb.Discovered_GATHERING || req.Kind == pb.Discovered_PAGE) {
-		return nil, entity.Errorf(entity.Denied, "only adults can look for gatherings, for pages, or in an area")
+	if user.IsMinor(tx) && (req.District != "" || req.Kind == pb.Discovered_MEETUP || req.Kind == pb.Discovered_PAGE) {
+		return nil, entity.Errorf(entity.Denied, "only adults can look for meetups, for pages, or in an area")
 	}
 	spend(tx)
 	return entity.Ask[*pb.DiscoverResponse](tx, &pb.GatherDiscoveredRequest{Sought: req, Minor: user.IsMinor(tx)})
@@ -119,7 +119,7 @@ func collect(v *entity.View, req *pb.GatherDiscoveredRequest) (*pb.DiscoverRespo
 	if !ok {
 		return nil, entity.InvalidCursor()
 	}
-	kinds := []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_CHANNEL, pb.Discovered_GATHERING, pb.Discovered_PAGE}
+	kinds := []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_CHANNEL, pb.Discovered_MEETUP, pb.Discovered_PAGE}
 	switch {
 	case v.Caller().IsAnonymous() && (!enabled.Of(v) || !conversation.PublicPagesEnabled(v)):
 		return nil, errNotListed()
@@ -162,7 +162,7 @@ func hitsOf(v *entity.View, s *query, kinds []pb.Discovered_Kind, after uint64, 
 	for _, kind := range kinds {
 		each = append(each, &pb.ShelfKeys{Keys: s.keys(v, kind)})
 	}
-	end, byTime := uint64(math.MaxUint64), s.GetKind() == pb.Discovered_GATHERING
+	end, byTime := uint64(math.MaxUint64), s.GetKind() == pb.Discovered_MEETUP
 	for shard := range uint32(directoryShards) {
 		// What is on a damaged shard is not found.
 		said, _ := entity.Ask[*pb.LookOnShelfResponse](v, &pb.LookOnShelfRequest{Shelf: shardName(shard + 1), Any: each, After: after, Limit: uint32(limit), ByTime: byTime})

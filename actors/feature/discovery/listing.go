@@ -16,7 +16,7 @@ import (
 const (
 	// maxKeys bounds the keys of a listing: about a hundred words. To replace all of them fits into the smallest Step.
 	maxKeys = 300
-	// maxTimedKeys is the same for a gathering, whose keys have two lists each.
+	// maxTimedKeys is the same for a meetup, whose keys have two lists each.
 	maxTimedKeys = 240
 	// maxQueryKeys bounds the words that are looked up. The others are only compared with the hits.
 	maxQueryKeys = 4
@@ -30,13 +30,13 @@ const (
 type listing struct {
 	kind    pb.Discovered_Kind
 	holder  string // user id of whoever answers for it
-	host    string // of a gathering: that of the owner of its tribe
+	host    string // of a meetup: that of the owner of its tribe
 	members uint32
 	name    string
 	text    string
 	tags    []string
 	area    string
-	minute  uint32 // of a gathering: when its next date begins, since 1970
+	minute  uint32 // of a meetup: when its next date begins, since 1970
 }
 
 // rankOf orders results: the rank falls by one each time that the members have become four times as many. So whoever makes many
@@ -155,7 +155,7 @@ func parseQuery(req *pb.DiscoverRequest) (*query, error) {
 	case err != nil:
 		return nil, err
 	case req.GetKind() < 0 || req.GetKind() > pb.Discovered_PAGE:
-		return nil, entity.Errorf(entity.Invalid, "only tribes, channels, gatherings and pages can be found")
+		return nil, entity.Errorf(entity.Invalid, "only tribes, channels, meetups and pages can be found")
 	case req.GetKind() == pb.Discovered_PAGE && s.isEmpty():
 		return nil, entity.Errorf(entity.Invalid, "pages are found only by words, a tag or a district")
 	}

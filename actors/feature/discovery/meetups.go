@@ -10,16 +10,16 @@ import (
 	"kith/actors/pb"
 )
 
-// reviewBatch is the number of gatherings that one Step looks at. Each has up to maxTimedKeys hashes.
+// reviewBatch is the number of meetups that one Step looks at. Each has up to maxTimedKeys hashes.
 const reviewBatch = 20
 
 // reviewPause is the time until the next ones. Nobody is charged for that work, and one person can have it done in each of their tribes.
 const reviewPause = 10 * time.Second
 
-// gatheringListing returns the listing of the gathering at a seq, or nil unless it is public and still to come. It has the tags of
+// meetupListing returns the listing of the meetup at a seq, or nil unless it is public and still to come. It has the tags of
 // its tribe, its home unless it has an area of its own, and its rank only if an admin has announced it: anybody can join the largest tribe.
-func gatheringListing(v entity.Viewer, seq uint64) *listing {
-	g, _ := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
+func meetupListing(v entity.Viewer, seq uint64) *listing {
+	g, _ := conversation.Meetups.Get(v, pb.MeetupKey{Seq: seq})
 	if g.GetLastEndsAt() <= v.Now().UnixMilli() || !conversation.OpenToStrangers(conversation.Of(v)) || !conversation.MessageExists(v, seq) {
 		return nil
 	}
@@ -29,7 +29,7 @@ func gatheringListing(v entity.Viewer, seq uint64) *listing {
 		return nil
 	}
 	words := conversation.PlainText(post.Body.(*pb.MessageSent).Content)
-	l := &listing{kind: pb.Discovered_GATHERING, holder: post.By, host: tribe.holder, text: words, tags: tribe.tags, area: cmp.Or(g.Area, tribe.area)}
+	l := &listing{kind: pb.Discovered_MEETUP, holder: post.By, host: tribe.holder, text: words, tags: tribe.tags, area: cmp.Or(g.Area, tribe.area)}
 	for _, d := range slices.Backward(g.Dates) {
 		if !d.Cancelled && d.EndsAt > v.Now().UnixMilli() {
 			l.minute = uint32(d.StartsAt / time.Minute.Milliseconds())
@@ -41,16 +41,16 @@ func gatheringListing(v entity.Viewer, seq uint64) *listing {
 	return l
 }
 
-func showGathering(v *entity.View, seq uint64, l *listing) (*pb.Discovered, error) {
-	got, err := entity.Ask[*pb.GetGatheringResponse](v, &pb.GetGatheringRequest{ConversationId: v.Self().ID, Seq: seq})
+func showMeetup(v *entity.View, seq uint64, l *listing) (*pb.Discovered, error) {
+	got, err := entity.Ask[*pb.GetMeetupResponse](v, &pb.GetMeetupRequest{ConversationId: v.Self().ID, Seq: seq})
 	if err != nil {
 		return nil, err
 	}
-	g := got.Gathering
-	return &pb.Discovered{Kind: pb.Discovered_GATHERING, ConversationId: g.ConversationId, Seq: seq, Name: g.Title, Area: l.area, Joined: g.Member, Gathering: g}, nil
+	g := got.Meetup
+	return &pb.Discovered{Kind: pb.Discovered_MEETUP, ConversationId: g.ConversationId, Seq: seq, Name: g.Title, Area: l.area, Joined: g.Member, Meetup: g}, nil
 }
 
-// postChanged runs after an event about a post, which may be a gathering.
+// postChanged runs after an event about a post, which may be a meetup.
 func postChanged[E interface {
 	entity.Message
 	GetSeq() uint64
@@ -62,41 +62,41 @@ func postChanged[E interface {
 }
 
 func indexMeetup(tx *entity.Tx, seq uint64) {
-	publishListing(tx, &pb.Findable{ConversationId: tx.Self().ID, Seq: seq}, gatheringListing(tx, seq))
+	publishListing(tx, &pb.Findable{ConversationId: tx.Self().ID, Seq: seq}, meetupListing(tx, seq))
 }
 
-// tribeChanged runs after an event that may concern all gatherings of a tribe.
+// tribeChanged runs after an event that may concern all meetups of a tribe.
 func tribeChanged[E entity.Message](tx *entity.Tx, e E) error {
 	if conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
 		return nil
 	}
-	if len(gatheringsAfter(tx, 0, 1)) > 0 {
+	if len(meetupsAfter(tx, 0, 1)) > 0 {
 		tx.Continue(&pb.ReviewShelvedRequest{})
 	}
 	return reindexNow(tx, e)
 }
 
-// onMessagesExpired looks only at the gatherings that have expired: it may run every second, and nobody pays for it.
+// onMessagesExpired looks only at the meetups that have expired: it may run every second, and nobody pays for it.
 func onMessagesExpired(tx *entity.Tx, e *pb.MessagesExpired) error {
 	if conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
 		return nil
 	}
 	after := max(e.From, 1) - 1
-	if next := gatheringsAfter(tx, after, 1); len(next) > 0 && next[0] <= e.Through {
+	if next := meetupsAfter(tx, after, 1); len(next) > 0 && next[0] <= e.Through {
 		tx.Continue(&pb.ReviewShelvedRequest{After: after, Through: e.Through})
 	}
 	return nil
 }
 
-// gatheringsAfter returns the seqs of the next gatherings that are on a shard, or may belong on one.
-func gatheringsAfter(v entity.Viewer, after uint64, most int) (seqs []uint64) {
+// meetupsAfter returns the seqs of the next meetups that are on a shard, or may belong on one.
+func meetupsAfter(v entity.Viewer, after uint64, most int) (seqs []uint64) {
 	for key := range indexed.ScanAfter(v, nil, pb.ShelvedKey{Post: after}) {
 		if seqs = append(seqs, key.Post); len(seqs) == most {
 			break
 		}
 	}
 	left := most
-	for key := range conversation.OpenGatherings.ScanAfter(v, nil, pb.OpenGatheringKey{Seq: after}) {
+	for key := range conversation.OpenMeetups.ScanAfter(v, nil, pb.OpenMeetupKey{Seq: after}) {
 		if seqs, left = append(seqs, key.Seq), left-1; left == 0 {
 			break
 		}

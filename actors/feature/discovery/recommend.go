@@ -12,7 +12,7 @@ import (
 // Nothing is learnt about anybody, and nothing is kept but what they have dismissed: a recommendation is a search for
 // something that the person has chosen themselves, and its reason is that search.
 
-var recommendPurpose = policy.NewPurpose("recommendations", 1, "to recommend public tribes, gatherings and posts to you, by the tags and areas of your tribes and by your interests", enabled)
+var recommendPurpose = policy.NewPurpose("recommendations", 1, "to recommend public tribes, meetups and posts to you, by the tags and areas of your tribes and by your interests", enabled)
 
 const (
 	maxDismissed = 500
@@ -116,7 +116,7 @@ func (p *recommender) fill(district string) error {
 		if err != nil {
 			return err
 		}
-		l.hits, _ = hitsOf(p.View, s, []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_GATHERING}, 0, hitsPerSource)
+		l.hits, _ = hitsOf(p.View, s, []pb.Discovered_Kind{pb.Discovered_TRIBE, pb.Discovered_MEETUP}, 0, hitsPerSource)
 	}
 	for more := true; more; {
 		more = false

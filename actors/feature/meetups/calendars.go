@@ -1,4 +1,4 @@
-package gatherings
+package meetups
 
 import (
 	"cmp"
@@ -115,16 +115,16 @@ func readCalendar(v *entity.View, req *pb.ReadCalendarRequest) (*pb.ReadCalendar
 		return nil, err
 	}
 	// What the user has answered comes first, so that no flood of other dates leaves it out.
-	mine, err := recent(v, &pb.ListGatheringsRequest{ConversationId: req.TribeId, Limit: maxPage, Mine: true})
-	others, err2 := recent(v, &pb.ListGatheringsRequest{ConversationId: req.TribeId, Limit: maxPage})
-	others = slices.DeleteFunc(others, func(item *pb.GatheringItem) bool {
-		return slices.ContainsFunc(mine, func(own *pb.GatheringItem) bool { return own.Seq == item.Seq && own.Date == item.Date })
+	mine, err := recent(v, &pb.ListMeetupsRequest{ConversationId: req.TribeId, Limit: maxPage, Mine: true})
+	others, err2 := recent(v, &pb.ListMeetupsRequest{ConversationId: req.TribeId, Limit: maxPage})
+	others = slices.DeleteFunc(others, func(item *pb.MeetupItem) bool {
+		return slices.ContainsFunc(mine, func(own *pb.MeetupItem) bool { return own.Seq == item.Seq && own.Date == item.Date })
 	})
 	return &pb.ReadCalendarResponse{Calendar: subscription(tribe.Name, comingFirst(v, append(mine, others...)), req.Client)}, cmp.Or(err, err2)
 }
 
 // recent returns the next dates of some lists, and those that have ended lately if there is room for all.
-func recent(v *entity.View, each ...*pb.ListGatheringsRequest) (all []*pb.GatheringItem, err error) {
+func recent(v *entity.View, each ...*pb.ListMeetupsRequest) (all []*pb.MeetupItem, err error) {
 	for _, past := range []bool{true, false} {
 		for _, one := range each {
 			one.Recent = past
@@ -138,8 +138,8 @@ func recent(v *entity.View, each ...*pb.ListGatheringsRequest) (all []*pb.Gather
 }
 
 // comingFirst returns the dates for which a calendar has room, in the order of their need.
-func comingFirst(v entity.Viewer, items []*pb.GatheringItem) []*pb.GatheringItem {
-	var coming, past []*pb.GatheringItem
+func comingFirst(v entity.Viewer, items []*pb.MeetupItem) []*pb.MeetupItem {
+	var coming, past []*pb.MeetupItem
 	for _, item := range items {
 		if item.EndsAt > v.Now().UnixMilli() {
 			coming = append(coming, item)

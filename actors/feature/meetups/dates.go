@@ -1,4 +1,4 @@
-package gatherings
+package meetups
 
 import (
 	"cmp"
@@ -9,7 +9,7 @@ import (
 	"kith/actors/pb"
 )
 
-// People say when they meet on the clocks of a place, and repeat that by the calendar. A gathering stores the instants
+// People say when they meet on the clocks of a place, and repeat that by the calendar. A meetup stores the instants
 // that this comes to, so that each date can be moved or called off by itself.
 
 const (
@@ -30,13 +30,13 @@ const (
 	lastDayOfAllMonths = 28
 )
 
-// datesOf returns the dates of a new gathering.
-func datesOf(now time.Time, req *pb.CreateGatheringRequest) ([]*pb.Gathering_Date, error) {
+// datesOf returns the dates of a new meetup.
+func datesOf(now time.Time, req *pb.CreateMeetupRequest) ([]*pb.Meetup_Date, error) {
 	first, ends, err := span(now, req.Zone, req.Starts, req.Ends)
 	if err != nil {
 		return nil, err
 	}
-	dates, r := []*pb.Gathering_Date{newDate(now, first, ends)}, req.Repetition
+	dates, r := []*pb.Meetup_Date{newDate(now, first, ends)}, req.Repetition
 	if r == nil {
 		return dates, nil
 	}
@@ -44,7 +44,7 @@ func datesOf(now time.Time, req *pb.CreateGatheringRequest) ([]*pb.Gathering_Dat
 	case r.Every == 0 || pb.Repetition_Every_name[int32(r.Every)] == "":
 		return nil, entity.Errorf(entity.Invalid, "a repetition needs `every`: DAY, WEEK, MONTH or WEEKDAY_OF_MONTH")
 	case r.Times < 2 || r.Times > maxDates:
-		return nil, entity.Errorf(entity.Invalid, "a gathering cannot repeat for ever: say how many dates it has, from 2 to %d", maxDates)
+		return nil, entity.Errorf(entity.Invalid, "a meetup cannot repeat for ever: say how many dates it has, from 2 to %d", maxDates)
 	case r.Every == pb.Repetition_MONTH && first.Day() > lastDayOfAllMonths:
 		return nil, entity.Errorf(entity.Invalid, "not every month has this day: choose one up to the %dth, or repeat by the weekday", lastDayOfAllMonths)
 	}
@@ -61,16 +61,16 @@ func datesOf(now time.Time, req *pb.CreateGatheringRequest) ([]*pb.Gathering_Dat
 }
 
 // newDate returns a date without the reminders whose time has passed.
-func newDate(now, starts, ends time.Time) *pb.Gathering_Date {
-	d := &pb.Gathering_Date{StartsAt: starts.UnixMilli(), EndsAt: ends.UnixMilli()}
+func newDate(now, starts, ends time.Time) *pb.Meetup_Date {
+	d := &pb.Meetup_Date{StartsAt: starts.UnixMilli(), EndsAt: ends.UnixMilli()}
 	d.Stage = stageAt(now, d, starts.Location())
 	return d
 }
 
 // requireInTime refuses a date that its post would call off by its deletion: after message_life, or after so many seconds that are not 0.
-func requireInTime(v entity.Viewer, d *pb.Gathering_Date, posted time.Time, seconds uint32) error {
+func requireInTime(v entity.Viewer, d *pb.Meetup_Date, posted time.Time, seconds uint32) error {
 	if life := conversation.ExpiresBefore(v, d.EndsAt, posted, seconds); life != 0 {
-		return entity.Errorf(entity.Conflict, "this post deletes itself after %s, and the gathering must be over by then", conversation.FormatDuration(life))
+		return entity.Errorf(entity.Conflict, "this post deletes itself after %s, and the meetup must be over by then", conversation.FormatDuration(life))
 	}
 	return nil
 }
@@ -87,13 +87,13 @@ func span(now time.Time, zoneName, from, to string) (starts, ends time.Time, err
 	switch ends, err = parse("ends", to, zone); {
 	case err != nil:
 	case !ends.After(starts):
-		err = entity.Errorf(entity.Invalid, "a gathering must end after it begins")
+		err = entity.Errorf(entity.Invalid, "a meetup must end after it begins")
 	case ends.Sub(starts) > maxDate:
-		err = entity.Errorf(entity.TooLarge, "a gathering lasts at most %d days", maxDate/day)
+		err = entity.Errorf(entity.TooLarge, "a meetup lasts at most %d days", maxDate/day)
 	case now.Sub(starts) > startGrace || !ends.After(now):
 		err = entity.Errorf(entity.Invalid, "this time has passed")
 	case starts.Sub(now) > maxAhead:
-		err = entity.Errorf(entity.TooLarge, "a gathering must begin within two years")
+		err = entity.Errorf(entity.TooLarge, "a meetup must begin within two years")
 	}
 	return starts, ends, err
 }
@@ -149,26 +149,26 @@ func repeated(first time.Time, every pb.Repetition_Every, n int) time.Time {
 	return wall
 }
 
-// A date is one of a gathering.
+// A date is one of a meetup.
 type date struct {
-	*pb.Gathering_Date
-	of     gathering
+	*pb.Meetup_Date
+	of     meetup
 	number uint32 // from 1
 }
 
 // on returns a date that exists.
-func (g gathering) on(number uint32) date { return date{g.Dates[number-1], g, number} }
+func (g meetup) on(number uint32) date { return date{g.Dates[number-1], g, number} }
 
 // date returns the date that a request names. 0 is the first.
-func (g gathering) date(number uint32) (date, error) {
+func (g meetup) date(number uint32) (date, error) {
 	if int64(number) > int64(len(g.Dates)) {
-		return date{}, entity.Errorf(entity.NotFound, "this gathering has no date %d", number)
+		return date{}, entity.Errorf(entity.NotFound, "this meetup has no date %d", number)
 	}
 	return g.on(max(1, number)), nil
 }
 
 // upcomingDate is date for one that can still take place.
-func (g gathering) upcomingDate(v entity.Viewer, number uint32) (date, error) {
+func (g meetup) upcomingDate(v entity.Viewer, number uint32) (date, error) {
 	d, err := g.date(number)
 	if err == nil && !d.isUpcoming(v) {
 		err = errOver()
@@ -177,11 +177,11 @@ func (g gathering) upcomingDate(v entity.Viewer, number uint32) (date, error) {
 }
 
 func errOver() error {
-	return entity.Errorf(entity.Expired, "this gathering is over, or was called off")
+	return entity.Errorf(entity.Expired, "this meetup is over, or was called off")
 }
 
 // upcoming returns the numbers of the dates that can still take place.
-func (g gathering) upcoming(v entity.Viewer) (numbers []uint32) {
+func (g meetup) upcoming(v entity.Viewer) (numbers []uint32) {
 	for i := range uint32(len(g.Dates)) {
 		if g.on(i + 1).isUpcoming(v) {
 			numbers = append(numbers, i+1)
@@ -194,9 +194,9 @@ func (d date) isUpcoming(v entity.Viewer) bool { return !d.Cancelled && !d.isOve
 
 // isOver also holds for a date that a clock which was far ahead has made the server forget.
 func (d date) isOver(v entity.Viewer) bool {
-	return d.EndsAt <= v.Now().UnixMilli() || d.Stage == pb.Gathering_Date_FORGOTTEN
+	return d.EndsAt <= v.Now().UnixMilli() || d.Stage == pb.Meetup_Date_FORGOTTEN
 }
 
 func (d date) isCancelled(v entity.Viewer) bool {
-	return conversation.IsDateCancelled(v, d.Gathering_Date)
+	return conversation.IsDateCancelled(v, d.Meetup_Date)
 }

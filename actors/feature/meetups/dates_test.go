@@ -1,4 +1,4 @@
-package gatherings
+package meetups
 
 import (
 	"slices"
@@ -27,7 +27,7 @@ func TestDates_KeepLocalTime(t *testing.T) {
 		{"the second Tuesday", "UTC", "2026-01-13T19:00", pb.Repetition_WEEKDAY_OF_MONTH, 0, []string{"01-13 19:00 +0000", "02-10 19:00 +0000", "03-10 19:00 +0000", "04-14 19:00 +0000"}},
 		{"the last Saturday", "UTC", "2026-01-31T19:00", pb.Repetition_WEEKDAY_OF_MONTH, 0, []string{"01-31 19:00 +0000", "02-28 19:00 +0000", "03-28 19:00 +0000", "04-25 19:00 +0000", "05-30 19:00 +0000"}},
 	} {
-		dates, err := datesOf(newYear, &pb.CreateGatheringRequest{
+		dates, err := datesOf(newYear, &pb.CreateMeetupRequest{
 			Zone: c.zone, Starts: c.starts, Ends: c.starts[:len("2026-01-01T")] + "23:00",
 			Repetition: &pb.Repetition{Every: c.every, Interval: c.interval, Times: uint32(len(c.want))},
 		})
@@ -45,7 +45,7 @@ func TestDates_FirstReminderUsesLocalTime(t *testing.T) {
 	berlin := entity.Zone("Europe/Berlin")
 	for starts, want := range map[string]time.Duration{"2026-03-29T10:00": 23 * time.Hour, "2026-06-01T10:00": day, "2026-10-25T10:00": 25 * time.Hour} {
 		at, _ := parse("starts", starts, berlin)
-		times := stageTimes(&pb.Gathering_Date{StartsAt: at.UnixMilli()}, berlin)
+		times := stageTimes(&pb.Meetup_Date{StartsAt: at.UnixMilli()}, berlin)
 		if first, second := at.Sub(times[0]), at.Sub(times[1]); first != want || second != time.Hour {
 			t.Errorf("the reminders for %s come %v and %v before, want %v and 1h", starts, first, second, want)
 		}

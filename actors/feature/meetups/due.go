@@ -1,4 +1,4 @@
-package gatherings
+package meetups
 
 import (
 	"slices"
@@ -10,20 +10,20 @@ import (
 	"kith/actors/policy"
 )
 
-// A gathering has one timer. What is due follows from its rows and the time, so the timer may run early, late or twice.
+// A meetup has one timer. What is due follows from its rows and the time, so the timer may run early, late or twice.
 
 var attendanceTTL = policy.NewDuration("attendance_life", 30*day, policy.Setting[time.Duration]{Min: time.Hour, Max: 90 * day,
-	About: "is how long a tribe remembers who has answered for a gathering and where exactly it was, after its end. 30 d: enough to share pictures and costs."})
+	About: "is how long a tribe remembers who has answered for a meetup and where exactly it was, after its end. 30 d: enough to share pictures and costs."})
 
 // stageTimes returns when a date reaches each stage up to OVER. The first reminder comes a day before by the clocks, which can be 23 or 25 hours.
-func stageTimes(d *pb.Gathering_Date, zone *time.Location) []time.Time {
+func stageTimes(d *pb.Meetup_Date, zone *time.Location) []time.Time {
 	starts := time.UnixMilli(d.StartsAt).In(zone)
 	dayBefore, _ := instant(wallOf(starts).Add(-day), zone)
 	return []time.Time{dayBefore, starts.Add(-time.Hour), time.UnixMilli(d.EndsAt)}
 }
 
 // stageAt returns the stage up to OVER that a date has at a time.
-func stageAt(now time.Time, d *pb.Gathering_Date, zone *time.Location) (stage pb.Gathering_Date_Stage) {
+func stageAt(now time.Time, d *pb.Meetup_Date, zone *time.Location) (stage pb.Meetup_Date_Stage) {
 	for _, at := range stageTimes(d, zone) {
 		if !now.Before(at) {
 			stage++
@@ -32,50 +32,50 @@ func stageAt(now time.Time, d *pb.Gathering_Date, zone *time.Location) (stage pb
 	return stage
 }
 
-func (g gathering) timer() entity.Key { return pb.GatheringKey{Seq: g.seq}.AppendTo(nil) }
+func (g meetup) timer() entity.Key { return pb.MeetupKey{Seq: g.seq}.AppendTo(nil) }
 
-// scheduleTick leaves it to another Step to settle a gathering.
-func (g gathering) scheduleTick(tx *entity.Tx) {
-	tx.TellAtAnonymous(g.timer(), tx.Now(), &pb.TickGatheringRequest{Seq: g.seq})
+// scheduleTick leaves it to another Step to settle a meetup.
+func (g meetup) scheduleTick(tx *entity.Tx) {
+	tx.TellAtAnonymous(g.timer(), tx.Now(), &pb.TickMeetupRequest{Seq: g.seq})
 }
 
-func tick(tx *entity.Tx, req *pb.TickGatheringRequest) (*pb.TickGatheringResponse, error) {
+func tick(tx *entity.Tx, req *pb.TickMeetupRequest) (*pb.TickMeetupResponse, error) {
 	if g, ok := load(tx, req.Seq); ok && conversation.MessageExists(tx, req.Seq) && g.runDue(tx) {
-		tx.EmitAnonymous(&pb.GatheringChanged{Seq: g.seq})
+		tx.EmitAnonymous(&pb.MeetupChanged{Seq: g.seq})
 	}
-	return &pb.TickGatheringResponse{}, nil
+	return &pb.TickMeetupResponse{}, nil
 }
 
-// runDue does what is due, stores the gathering and sets its timer. It reports whether a date has ended, or is to come again.
-func (g gathering) runDue(tx *entity.Tx) (turned bool) {
+// runDue does what is due, stores the meetup and sets its timer. It reports whether a date has ended, or is to come again.
+func (g meetup) runDue(tx *entity.Tx) (turned bool) {
 	zone, left := entity.Zone(g.Zone), attendeeBatch
-	row, next := &pb.OpenGathering{Organiser: g.Organiser}, time.Time{}
+	row, next := &pb.OpenMeetup{Organiser: g.Organiser}, time.Time{}
 	for i := range uint32(len(g.Dates)) {
 		d := g.on(i + 1)
-		if d.Stage == pb.Gathering_Date_FORGOTTEN {
+		if d.Stage == pb.Meetup_Date_FORGOTTEN {
 			continue
 		}
 		turned = d.advance(tx, zone) || turned
 		due := d.dueAt(tx, zone)
 		if tx.Now().Before(due) {
 			left = d.promoteWaitlist(tx, left)
-		} else if left = d.forget(tx, left); d.Stage == pb.Gathering_Date_FORGOTTEN {
+		} else if left = d.forget(tx, left); d.Stage == pb.Meetup_Date_FORGOTTEN {
 			continue
 		}
 		if row.EndsAt = max(row.EndsAt, d.EndsAt); next.IsZero() || due.Before(next) {
 			next = due
 		}
 	}
-	conversation.Gatherings.Put(tx, pb.GatheringKey{Seq: g.seq}, g.CloneVT())
+	conversation.Meetups.Put(tx, pb.MeetupKey{Seq: g.seq}, g.CloneVT())
 	if next.IsZero() {
-		conversation.OpenGatherings.Delete(tx, pb.OpenGatheringKey{Seq: g.seq})
+		conversation.OpenMeetups.Delete(tx, pb.OpenMeetupKey{Seq: g.seq})
 		addresses.Delete(tx, g.addressKey())
 		return turned
 	}
-	if conversation.OpenGatherings.Put(tx, pb.OpenGatheringKey{Seq: g.seq}, row); left == 0 {
+	if conversation.OpenMeetups.Put(tx, pb.OpenMeetupKey{Seq: g.seq}, row); left == 0 {
 		next = tx.Soon()
 	}
-	tx.TellAtAnonymous(g.timer(), next, &pb.TickGatheringRequest{Seq: g.seq})
+	tx.TellAtAnonymous(g.timer(), next, &pb.TickMeetupRequest{Seq: g.seq})
 	return turned
 }
 
@@ -84,24 +84,24 @@ func (d date) dueAt(v entity.Viewer, zone *time.Location) time.Time {
 	switch {
 	case d.Cancelled:
 		return time.UnixMilli(min(d.EndsAt, d.of.ChangedAt)).Add(attendanceTTL.Of(v))
-	case d.Stage == pb.Gathering_Date_OVER:
+	case d.Stage == pb.Meetup_Date_OVER:
 		return time.UnixMilli(d.EndsAt).Add(attendanceTTL.Of(v))
 	}
-	return stageTimes(d.Gathering_Date, zone)[d.Stage]
+	return stageTimes(d.Meetup_Date, zone)[d.Stage]
 }
 
 // advance brings a date to its stage, and reports whether it has ended by that, or is to come again. After a pause of the server only the latest
 // reminder is sent, and none when the date has begun.
 func (d date) advance(tx *entity.Tx, zone *time.Location) (turned bool) {
 	was := d.Stage
-	switch d.Stage = stageAt(tx.Now(), d.Gathering_Date, zone); {
+	switch d.Stage = stageAt(tx.Now(), d.Meetup_Date, zone); {
 	case d.Cancelled:
 	case d.Stage <= was:
-		return d.Stage < was && was == pb.Gathering_Date_OVER // The clock was ahead.
-	case d.Stage == pb.Gathering_Date_OVER:
+		return d.Stage < was && was == pb.Meetup_Date_OVER // The clock was ahead.
+	case d.Stage == pb.Meetup_Date_OVER:
 		return true
 	case d.StartsAt <= tx.Now().UnixMilli(), d.isCancelled(tx):
-	case d.Stage == pb.Gathering_Date_DAY_BEFORE:
+	case d.Stage == pb.Meetup_Date_DAY_BEFORE:
 		d.of.notifyAttendees(tx, pb.PostNotice_TOMORROW, d.number)
 	default:
 		d.of.notifyAttendees(tx, pb.PostNotice_IN_AN_HOUR, d.number)
@@ -112,7 +112,7 @@ func (d date) advance(tx *entity.Tx, zone *time.Location) (turned bool) {
 // forget deletes at most so many answers, and returns how many more it could have.
 func (d date) forget(tx *entity.Tx, most int) (left int) {
 	var members []uint32
-	for _, ticket := range tickets.Scan(tx, pb.GatheringTicketBySeqDate(d.of.seq, d.number)) {
+	for _, ticket := range tickets.Scan(tx, pb.MeetupTicketBySeqDate(d.of.seq, d.number)) {
 		if len(members) == most {
 			break
 		}
@@ -123,22 +123,22 @@ func (d date) forget(tx *entity.Tx, most int) (left int) {
 	}
 	if len(members) < most {
 		tallies.Delete(tx, d.tallyKey())
-		d.Stage = pb.Gathering_Date_FORGOTTEN
+		d.Stage = pb.Meetup_Date_FORGOTTEN
 	}
 	return most - len(members)
 }
 
 // notifyAttendees begins to tell all who may come on some dates, each only of their earliest.
-func (g gathering) notifyAttendees(tx *entity.Tx, why pb.PostNotice_Why, dates ...uint32) {
+func (g meetup) notifyAttendees(tx *entity.Tx, why pb.PostNotice_Why, dates ...uint32) {
 	g.walk(tx, &pb.TellGatheredRequest{Why: why}, dates)
 }
 
-// removeNonReaders begins to withdraw the answers of those who may not read the gathering any more. Nobody is told.
-func (g gathering) removeNonReaders(tx *entity.Tx) {
+// removeNonReaders begins to withdraw the answers of those who may not read the meetup any more. Nobody is told.
+func (g meetup) removeNonReaders(tx *entity.Tx) {
 	g.walk(tx, &pb.TellGatheredRequest{Unseat: true}, g.upcoming(tx))
 }
 
-func (g gathering) walk(tx *entity.Tx, req *pb.TellGatheredRequest, dates []uint32) {
+func (g meetup) walk(tx *entity.Tx, req *pb.TellGatheredRequest, dates []uint32) {
 	dates = slices.DeleteFunc(slices.Clone(dates), func(number uint32) bool { return !tallies.Has(tx, g.on(number).tallyKey()) })
 	if slices.Reverse(dates); len(dates) > 0 { // So the earlier dates are always among those that are left.
 		req.Seq, req.Dates = g.seq, dates
@@ -196,7 +196,7 @@ func walkOf(req *pb.TellGatheredRequest) entity.Key {
 func (d date) page(tx *entity.Tx, req *pb.TellGatheredRequest) (members []*pb.Member, next *pb.TellGatheredRequest) {
 	next = &pb.TellGatheredRequest{Seq: req.Seq, Dates: req.Dates[1:], Why: req.Why, Unseat: req.Unseat}
 	last, looked := d.ticketKey(pb.Attendance_State(req.State), req.Ticket), 0
-	for key, ticket := range tickets.ScanAfter(tx, pb.GatheringTicketBySeqDate(d.of.seq, d.number), last) {
+	for key, ticket := range tickets.ScanAfter(tx, pb.MeetupTicketBySeqDate(d.of.seq, d.number), last) {
 		if looked++; looked > notifyBatch {
 			next.Dates, next.State, next.Ticket = req.Dates, last.State, last.Ticket
 			break
@@ -209,7 +209,7 @@ func (d date) page(tx *entity.Tx, req *pb.TellGatheredRequest) (members []*pb.Me
 	return members, next
 }
 
-// keepReaders withdraws the answers of those among some members who may not read the gathering.
+// keepReaders withdraws the answers of those among some members who may not read the meetup.
 func (d date) keepReaders(tx *entity.Tx, members []*pb.Member) {
 	readers := conversation.FilterReaders(tx, d.of.seq, members)
 	for _, m := range members {
@@ -219,11 +219,11 @@ func (d date) keepReaders(tx *entity.Tx, members []*pb.Member) {
 	}
 }
 
-func (g gathering) mayComeOn(v entity.Viewer, member uint32, dates []uint32) bool {
+func (g meetup) mayComeOn(v entity.Viewer, member uint32, dates []uint32) bool {
 	if len(dates) == 0 {
 		return false
 	}
-	for key, row := range answers.Scan(v, pb.GatheringAnswerByMemberSeq(member, g.seq)) {
+	for key, row := range answers.Scan(v, pb.MeetupAnswerByMemberSeq(member, g.seq)) {
 		if mayCome(row.State) && slices.Contains(dates, key.Date) {
 			return true
 		}

@@ -1,4 +1,4 @@
-package gatherings
+package meetups
 
 import (
 	"fmt"
@@ -32,7 +32,7 @@ func beforeForgetPerson(tx *entity.Tx, req *pb.ForgetPersonRequest) error {
 	return nil
 }
 
-// release gives back the seats of somebody who goes, and has the gatherings called off that they organise. That they were
+// release gives back the seats of somebody who goes, and has the meetups called off that they organise. That they were
 // turned away stays, unless they are erased: otherwise they could leave and come back.
 func release(tx *entity.Tx, m *pb.Member, erased bool) {
 	if m == nil || conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
@@ -41,9 +41,9 @@ func release(tx *entity.Tx, m *pb.Member, erased bool) {
 	for _, d := range answeredBy(tx, m.Number, erased) {
 		d.releaseSeat(tx, m.Number)
 	}
-	for key, row := range conversation.OpenGatherings.Scan(tx, nil) {
+	for key, row := range conversation.OpenMeetups.Scan(tx, nil) {
 		if row.Organiser == m.Number {
-			tx.Continue(&pb.AbandonGatheringRequest{Seq: key.Seq})
+			tx.Continue(&pb.AbandonMeetupRequest{Seq: key.Seq})
 		}
 	}
 }
@@ -55,7 +55,7 @@ func (d date) releaseSeat(tx *entity.Tx, member uint32) {
 	}
 }
 
-// onPostChanged takes the seats of those for whom a gathering is not any more.
+// onPostChanged takes the seats of those for whom a meetup is not any more.
 func onPostChanged(tx *entity.Tx, e *pb.PostChanged) error {
 	if g, ok := load(tx, e.Seq); ok && conversation.IsRestrictedPost(tx, e.Seq) {
 		g.removeNonReaders(tx)
@@ -63,7 +63,7 @@ func onPostChanged(tx *entity.Tx, e *pb.PostChanged) error {
 	return nil
 }
 
-// onPersonBlocked runs on a user. After a block two people cannot read each other's gatherings, so they could not give back their seats.
+// onPersonBlocked runs on a user. After a block two people cannot read each other's meetups, so they could not give back their seats.
 func onPersonBlocked(tx *entity.Tx, who *pb.PersonBlocked) error {
 	left := maxTribesPerBlock
 	for key := range user.Tribes.Scan(tx, nil) {
@@ -95,7 +95,7 @@ func applyBlock(tx *entity.Tx, req *pb.PartRequest) (*pb.PartResponse, error) {
 
 // answeredBy returns the dates for which a member has answered, and perhaps those from which they were turned away.
 func answeredBy(tx *entity.Tx, member uint32, turnedAway bool) (dates []date) {
-	for key, row := range answers.Scan(tx, pb.GatheringAnswerByMember(member)) {
+	for key, row := range answers.Scan(tx, pb.MeetupAnswerByMember(member)) {
 		if g, _ := load(tx, key.Seq); turnedAway || row.State != pb.Attendance_TURNED_AWAY {
 			dates = append(dates, g.on(key.Date))
 		}
@@ -103,11 +103,11 @@ func answeredBy(tx *entity.Tx, member uint32, turnedAway bool) (dates []date) {
 	return dates
 }
 
-func abandon(tx *entity.Tx, req *pb.AbandonGatheringRequest) (*pb.AbandonGatheringResponse, error) {
+func abandon(tx *entity.Tx, req *pb.AbandonMeetupRequest) (*pb.AbandonMeetupResponse, error) {
 	if g, ok := load(tx, req.Seq); ok && conversation.MessageExists(tx, req.Seq) && conversation.Of(tx).DissolvedAt == 0 {
 		g.cancelDates(tx, g.upcoming(tx))
 	}
-	return &pb.AbandonGatheringResponse{}, nil
+	return &pb.AbandonMeetupResponse{}, nil
 }
 
 func onMessageRevoked(tx *entity.Tx, gone *pb.MessageRevoked) error {
@@ -118,27 +118,27 @@ func onMessagesExpired(tx *entity.Tx, gone *pb.MessagesExpired) error {
 	if conversation.Of(tx).GetType() != pb.Conversation_TRIBE {
 		return nil
 	}
-	for key := range conversation.Gatherings.ScanRange(tx, pb.GatheringKey{Seq: gone.From}, pb.GatheringKey{Seq: gone.Through + 1}) {
-		conversation.OpenGatherings.DeleteRange(tx, pb.OpenGatheringKey(key), pb.OpenGatheringKey{Seq: gone.Through + 1})
-		addresses.DeleteRange(tx, pb.GatheringAddressKey{Seq: key.Seq}, pb.GatheringAddressKey{Seq: gone.Through + 1})
-		tx.Continue(&pb.DropGatheringsRequest{From: key.Seq, Through: gone.Through})
+	for key := range conversation.Meetups.ScanRange(tx, pb.MeetupKey{Seq: gone.From}, pb.MeetupKey{Seq: gone.Through + 1}) {
+		conversation.OpenMeetups.DeleteRange(tx, pb.OpenMeetupKey(key), pb.OpenMeetupKey{Seq: gone.Through + 1})
+		addresses.DeleteRange(tx, pb.MeetupAddressKey{Seq: key.Seq}, pb.MeetupAddressKey{Seq: gone.Through + 1})
+		tx.Continue(&pb.DropMeetupsRequest{From: key.Seq, Through: gone.Through})
 		break
 	}
 	return nil
 }
 
-// dropPage deletes the next answers for the first gathering of a range, and tells those who would have come. With the last one it deletes the gathering.
-func dropPage(tx *entity.Tx, req *pb.DropGatheringsRequest) (*pb.DropGatheringsResponse, error) {
-	var g gathering
-	for key, row := range conversation.Gatherings.ScanRange(tx, pb.GatheringKey{Seq: req.From}, pb.GatheringKey{Seq: req.Through + 1}) {
-		g = gathering{row, key.Seq}
+// dropPage deletes the next answers for the first meetup of a range, and tells those who would have come. With the last one it deletes the meetup.
+func dropPage(tx *entity.Tx, req *pb.DropMeetupsRequest) (*pb.DropMeetupsResponse, error) {
+	var g meetup
+	for key, row := range conversation.Meetups.ScanRange(tx, pb.MeetupKey{Seq: req.From}, pb.MeetupKey{Seq: req.Through + 1}) {
+		g = meetup{row, key.Seq}
 		break
 	}
-	if g.Gathering == nil {
-		return &pb.DropGatheringsResponse{}, nil
+	if g.Meetup == nil {
+		return &pb.DropMeetupsResponse{}, nil
 	}
-	var keys []pb.GatheringAnswerKey
-	for key, ticket := range tickets.Scan(tx, pb.GatheringTicketBySeq(g.seq)) {
+	var keys []pb.MeetupAnswerKey
+	for key, ticket := range tickets.Scan(tx, pb.MeetupTicketBySeq(g.seq)) {
 		if keys = append(keys, g.on(key.Date).answerKey(ticket.Member)); len(keys) == attendeeBatch {
 			break
 		}
@@ -151,35 +151,35 @@ func dropPage(tx *entity.Tx, req *pb.DropGatheringsRequest) (*pb.DropGatheringsR
 		d.withdraw(tx, key.Member)
 	}
 	if len(keys) < attendeeBatch {
-		conversation.Gatherings.Delete(tx, pb.GatheringKey{Seq: g.seq})
-		tallies.DeleteAll(tx, pb.GatheringTallyBySeq(g.seq))
-		tx.CancelTimer(g.timer(), &pb.TickGatheringRequest{})
+		conversation.Meetups.Delete(tx, pb.MeetupKey{Seq: g.seq})
+		tallies.DeleteAll(tx, pb.MeetupTallyBySeq(g.seq))
+		tx.CancelTimer(g.timer(), &pb.TickMeetupRequest{})
 	}
 	tx.Continue(req)
-	return &pb.DropGatheringsResponse{}, nil
+	return &pb.DropMeetupsResponse{}, nil
 }
 
 // check counts all answers again.
 func check(v *entity.View, report func(sentence string)) {
-	counted, unmatched := map[pb.GatheringTallyKey]*pb.GatheringTally{}, tickets.Count(v, nil)
+	counted, unmatched := map[pb.MeetupTallyKey]*pb.MeetupTally{}, tickets.Count(v, nil)
 	for key, row := range answers.Scan(v, nil) {
-		d := date{of: gathering{seq: key.Seq}, number: key.Date}
+		d := date{of: meetup{seq: key.Seq}, number: key.Date}
 		if ticket, _ := tickets.Get(v, d.ticketKey(row.State, row.Ticket)); ticket.GetMember() != key.Member || !tallies.Has(v, d.tallyKey()) {
-			report(fmt.Sprintf("an answer for gathering %d has no ticket, or is not counted", key.Seq))
+			report(fmt.Sprintf("an answer for meetup %d has no ticket, or is not counted", key.Seq))
 		}
 		if unmatched--; counted[d.tallyKey()] == nil {
-			counted[d.tallyKey()] = &pb.GatheringTally{}
+			counted[d.tallyKey()] = &pb.MeetupTally{}
 		}
 		count(counted[d.tallyKey()], row, 1)
 	}
 	if unmatched != 0 {
-		report("the gatherings have not as many tickets as answers")
+		report("the meetups have not as many tickets as answers")
 	}
 	for key, t := range tallies.Scan(v, nil) {
-		want := &pb.GatheringTally{LastTicket: t.LastTicket}
+		want := &pb.MeetupTally{LastTicket: t.LastTicket}
 		proto.Merge(want, counted[key])
 		if g, ok := load(v, key.Seq); !ok || int(key.Date) > len(g.Dates) || !proto.Equal(t, want) {
-			report(fmt.Sprintf("the counts of gathering %d on date %d are not those of its answers", key.Seq, key.Date))
+			report(fmt.Sprintf("the counts of meetup %d on date %d are not those of its answers", key.Seq, key.Date))
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package gatherings
+package meetups
 
 import (
 	"fmt"
@@ -17,7 +17,7 @@ import (
 // refreshInterval is how often a calendar asks to be fetched, as RFC 7986 writes it.
 const refreshInterval = "PT1H"
 
-func download(v *entity.View, req *pb.DownloadGatheringRequest) (*pb.DownloadGatheringResponse, error) {
+func download(v *entity.View, req *pb.DownloadMeetupRequest) (*pb.DownloadMeetupResponse, error) {
 	post, g, err := find(v, req.Seq)
 	if err != nil {
 		return nil, err
@@ -38,11 +38,11 @@ func download(v *entity.View, req *pb.DownloadGatheringRequest) (*pb.DownloadGat
 		}
 		add(file, item, "")
 	}
-	return &pb.DownloadGatheringResponse{Calendar: file.Serialize(ics.WithNewLineWindows)}, nil
+	return &pb.DownloadMeetupResponse{Calendar: file.Serialize(ics.WithNewLineWindows)}, nil
 }
 
 // subscription returns a calendar that is fetched again and again. It is the same as long as its dates are.
-func subscription(name string, items []*pb.GatheringItem, client string) string {
+func subscription(name string, items []*pb.MeetupItem, client string) string {
 	file := ics.NewCalendarFor("Kith")
 	file.SetName(name)
 	file.SetRefreshInterval(refreshInterval)
@@ -54,7 +54,7 @@ func subscription(name string, items []*pb.GatheringItem, client string) string 
 }
 
 // add names nobody: the file goes to whoever keeps the reader's calendar.
-func add(file *ics.Calendar, item *pb.GatheringItem, client string) {
+func add(file *ics.Calendar, item *pb.MeetupItem, client string) {
 	e := file.AddEvent(fmt.Sprintf("%d-%d-%d@kith", item.ConversationId, item.Seq, item.Date))
 	e.SetDtStampTime(time.UnixMilli(item.ChangedAt))
 	e.SetSequence(sequence(item))
@@ -84,8 +84,8 @@ func add(file *ics.Calendar, item *pb.GatheringItem, client string) {
 	}
 }
 
-// sequence grows with each change of the gathering, and when the reader moves up from the waiting list. Some calendars take a change only then.
-func sequence(item *pb.GatheringItem) int {
+// sequence grows with each change of the meetup, and when the reader moves up from the waiting list. Some calendars take a change only then.
+func sequence(item *pb.MeetupItem) int {
 	if item.Mine.GetState() == pb.Attendance_WAITING {
 		return 2 * int(item.Revision)
 	}

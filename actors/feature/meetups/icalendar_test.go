@@ -1,4 +1,4 @@
-package gatherings
+package meetups
 
 import (
 	"testing"
@@ -12,7 +12,7 @@ func TestICalendar_SequenceGrowsOnSeatOrChange(t *testing.T) {
 	file := ics.NewCalendar()
 	for _, revision := range []uint32{1, 2} {
 		for _, state := range []pb.Attendance_State{pb.Attendance_WAITING, pb.Attendance_GOING} {
-			add(file, &pb.GatheringItem{Revision: revision, Mine: &pb.Attendance{State: state}}, "")
+			add(file, &pb.MeetupItem{Revision: revision, Mine: &pb.Attendance{State: state}}, "")
 		}
 	}
 	before := ""

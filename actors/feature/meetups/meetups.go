@@ -1,11 +1,11 @@
-// Package gatherings implements tribe events with RSVPs. A meetup is a post, with rows for its
+// Package meetups implements tribe events with RSVPs. A meetup is a post, with rows for its
 // dates and attendees.
 //
-// gatherings.go creates and edits meetups, dates.go expands recurrences, seats.go manages seats and
+// meetups.go creates and edits meetups, dates.go expands recurrences, seats.go manages seats and
 // waiting lists, attendees.go lists attendees and checks them in, and queries.go reads meetups.
 // timer.go sends reminders and expires data. cleanup.go handles deleted posts and departed members.
 // calendars.go and icalendar.go serve calendar feeds.
-package gatherings
+package meetups
 
 import (
 	"cmp"
@@ -21,9 +21,9 @@ import (
 	"kith/geo"
 )
 
-// Feature is the gatherings feature.
-var Feature = entity.Feature{Name: "gatherings", Parts: []entity.Part{
-	conversation.Content(entityType, conversation.ContentRules{}), // Only this feature sends gatherings.
+// Feature is the meetups feature.
+var Feature = entity.Feature{Name: "meetups", Parts: []entity.Part{
+	conversation.Content(entityType, conversation.ContentRules{}), // Only this feature sends meetups.
 	entity.Command(create),
 	entity.Command(change),
 	entity.Command(move),
@@ -85,7 +85,7 @@ const (
 	// areaResolution makes an area about 0.7 km² large: a quarter, and not a house.
 	areaResolution = 8
 
-	// maxComing bounds the gatherings of a tribe that have dates to come. 100, as in Discord. Those for fewer than all members
+	// maxComing bounds the meetups of a tribe that have dates to come. 100, as in Discord. Those for fewer than all members
 	// are counted apart, because no moderator can delete them.
 	maxComing = 100
 	// maxOpen also counts those that have ended or were called off lately. Each list reads them.
@@ -94,22 +94,22 @@ const (
 	maxOpenOfMember = 20
 	// keptForModerators is how many of the first two limits other members cannot use, however many they are.
 	keptForModerators = 20
-	// keptForFirsts is how many more are only for members who have no gathering yet.
+	// keptForFirsts is how many more are only for members who have no meetup yet.
 	keptForFirsts = 20
 )
 
-// entityType is the type of the text entity that tells clients that a text is a gathering. The entity covers the title.
-const entityType = "gathering"
+// entityType is the type of the text entity that tells clients that a text is a meetup. The entity covers the title.
+const entityType = "meetup"
 
-var addresses = entity.TableBy[pb.GatheringAddressKey]()
+var addresses = entity.TableBy[pb.MeetupAddressKey]()
 
-// A gathering is a row, which a command may change, with the seq of its post.
-type gathering struct {
-	*pb.Gathering
+// A meetup is a row, which a command may change, with the seq of its post.
+type meetup struct {
+	*pb.Meetup
 	seq uint64
 }
 
-func create(tx *entity.Tx, req *pb.CreateGatheringRequest) (*pb.CreateGatheringResponse, error) {
+func create(tx *entity.Tx, req *pb.CreateMeetupRequest) (*pb.CreateMeetupResponse, error) {
 	me, err := conversation.RequireSender(tx)
 	if err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func create(tx *entity.Tx, req *pb.CreateGatheringRequest) (*pb.CreateGatheringR
 	if err := mayOrganise(tx, me, req.Readers.GetKind() > pb.Readers_MEMBERS); err != nil {
 		return nil, err
 	}
-	g := gathering{Gathering: &pb.Gathering{
+	g := meetup{Meetup: &pb.Meetup{
 		Organiser: me.Number, Zone: req.Zone, Repetition: req.Repetition, Area: req.Area, Seats: req.Seats, Guests: req.Guests,
 	}}
 	if g.Dates, err = datesOf(tx.Now(), req); err != nil {
@@ -134,24 +134,24 @@ func create(tx *entity.Tx, req *pb.CreateGatheringRequest) (*pb.CreateGatheringR
 		return nil, err
 	}
 	g.announce(tx)
-	return &pb.CreateGatheringResponse{Seq: g.seq}, nil
+	return &pb.CreateMeetupResponse{Seq: g.seq}, nil
 }
 
 func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 	info := conversation.Of(tx)
 	if info.Type != pb.Conversation_TRIBE {
-		return entity.Errorf(entity.Invalid, "only tribes have gatherings")
+		return entity.Errorf(entity.Invalid, "only tribes have meetups")
 	}
 	if err := conversation.RequireRight(tx, me, pb.Right_ORGANISE); err != nil {
 		return err
 	}
 	if info.Visibility != pb.Conversation_HIDDEN { // Strangers would learn where and when to find them.
 		if standing, err := user.QueryStatus(tx, me.UserId); err != nil || standing.Minor {
-			return cmp.Or[error](err, entity.Errorf(entity.Denied, "only adults can organise a gathering in a tribe that strangers can find"))
+			return cmp.Or[error](err, entity.Errorf(entity.Denied, "only adults can organise a meetup in a tribe that strangers can find"))
 		}
 	}
 	all, coming, own := 0, 0, 0
-	for key, row := range conversation.OpenGatherings.Scan(tx, nil) {
+	for key, row := range conversation.OpenMeetups.Scan(tx, nil) {
 		if all++; row.EndsAt > tx.Now().UnixMilli() && conversation.IsRestrictedPost(tx, key.Seq) == forFewer && !isFullyCancelled(tx, key.Seq) {
 			coming++
 		}
@@ -166,24 +166,24 @@ func mayOrganise(tx *entity.Tx, me *pb.Member, forFewer bool) error {
 	}
 	switch {
 	case own >= maxOpenOfMember && !moderates:
-		return entity.Errorf(entity.TooLarge, "you can have at most %d gatherings in a tribe, with those that have ended lately; delete one first", maxOpenOfMember)
+		return entity.Errorf(entity.TooLarge, "you can have at most %d meetups in a tribe, with those that have ended lately; delete one first", maxOpenOfMember)
 	case coming >= maxComing || all >= maxOpen:
-		return entity.Errorf(entity.TooLarge, "this tribe has as many gatherings as it can have, with those that have ended lately")
+		return entity.Errorf(entity.TooLarge, "this tribe has as many meetups as it can have, with those that have ended lately")
 	}
 	return nil
 }
 
-// isFullyCancelled reports whether a gathering has no date left that was not called off.
+// isFullyCancelled reports whether a meetup has no date left that was not called off.
 func isFullyCancelled(v entity.Viewer, seq uint64) bool {
-	row, _ := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
+	row, _ := conversation.Meetups.Get(v, pb.MeetupKey{Seq: seq})
 	return row.GetLastEndsAt() <= v.Now().UnixMilli()
 }
 
-// text returns the words of a gathering as a text, which every client can show.
+// text returns the words of a meetup as a text, which every client can show.
 func text(v entity.Viewer, title, description string) (*pb.Content, error) {
 	title, description = strings.TrimSpace(title), strings.TrimSpace(description)
 	if title == "" || strings.ContainsFunc(title, user.IsLayoutControl) {
-		return nil, entity.Errorf(entity.Invalid, "a gathering needs a title of one line")
+		return nil, entity.Errorf(entity.Invalid, "a meetup needs a title of one line")
 	}
 	all := &pb.Text{
 		Text:     strings.TrimSpace(title + "\n" + description),
@@ -202,12 +202,12 @@ func parseText(post *entity.Event) (title, description string) {
 	return title, description
 }
 
-func (g gathering) validate() error {
+func (g meetup) validate() error {
 	switch area, ok := geo.Parse(g.Area); {
 	case g.Area != "" && (!ok || area.Res() != areaResolution || area.String() != g.Area):
 		return entity.Errorf(entity.Invalid, "area must be an H3 cell of resolution %d, in lower case", areaResolution)
 	case g.Seats > maxSeats:
-		return entity.Errorf(entity.TooLarge, "a gathering has at most %d seats; 0 means that there is no limit", maxSeats)
+		return entity.Errorf(entity.TooLarge, "a meetup has at most %d seats; 0 means that there is no limit", maxSeats)
 	case g.Guests > maxGuests:
 		return entity.Errorf(entity.TooLarge, "a person can bring at most %d guests", maxGuests)
 	case g.Seats != 0 && g.Guests >= g.Seats: // Otherwise somebody could wait for ever, with everybody else behind them.
@@ -216,28 +216,28 @@ func (g gathering) validate() error {
 	return nil
 }
 
-func (g gathering) addressKey() pb.GatheringAddressKey {
-	return pb.GatheringAddressKey{Seq: g.seq, Member: g.Organiser}
+func (g meetup) addressKey() pb.MeetupAddressKey {
+	return pb.MeetupAddressKey{Seq: g.seq, Member: g.Organiser}
 }
 
-func (g gathering) address(v entity.Viewer) string {
+func (g meetup) address(v entity.Viewer) string {
 	row, _ := addresses.Get(v, g.addressKey())
 	return row.GetAddress()
 }
 
-func (g gathering) setAddress(tx *entity.Tx, address string) error {
+func (g meetup) setAddress(tx *entity.Tx, address string) error {
 	if address = strings.TrimSpace(address); address == "" {
 		addresses.Delete(tx, g.addressKey())
 		return nil
 	}
-	addresses.Put(tx, g.addressKey(), &pb.GatheringAddress{Address: address})
+	addresses.Put(tx, g.addressKey(), &pb.MeetupAddress{Address: address})
 	return cmp.Or(
 		conversation.ValidateTextField("the address", address, maxAddressChars),
 		conversation.RequireContent(tx, pb.TextContent(address)))
 }
 
-// announce stores a gathering that was changed, and says so.
-func (g gathering) announce(tx *entity.Tx) {
+// announce stores a meetup that was changed, and says so.
+func (g meetup) announce(tx *entity.Tx) {
 	g.Revision, g.ChangedAt, g.LastEndsAt = g.Revision+1, tx.Now().UnixMilli(), 0
 	for _, date := range g.Dates {
 		if !date.Cancelled {
@@ -245,10 +245,10 @@ func (g gathering) announce(tx *entity.Tx) {
 		}
 	}
 	g.runDue(tx)
-	tx.EmitAnonymous(&pb.GatheringChanged{Seq: g.seq})
+	tx.EmitAnonymous(&pb.MeetupChanged{Seq: g.seq})
 }
 
-func change(tx *entity.Tx, req *pb.ChangeGatheringRequest) (*pb.ChangeGatheringResponse, error) {
+func change(tx *entity.Tx, req *pb.ChangeMeetupRequest) (*pb.ChangeMeetupResponse, error) {
 	post, g, err := requireEditor(tx, req.Seq)
 	if err != nil {
 		return nil, err
@@ -273,10 +273,10 @@ func change(tx *entity.Tx, req *pb.ChangeGatheringRequest) (*pb.ChangeGatheringR
 	if moved {
 		g.notifyAttendees(tx, pb.PostNotice_RESCHEDULED, coming...)
 	}
-	if moved || reworded || !proto.Equal(old, g.Gathering) {
+	if moved || reworded || !proto.Equal(old, g.Meetup) {
 		g.announce(tx)
 	}
-	return &pb.ChangeGatheringResponse{}, nil
+	return &pb.ChangeMeetupResponse{}, nil
 }
 
 // or returns an optional field if it is set.
@@ -288,7 +288,7 @@ func or[T any](set *T, otherwise T) T {
 }
 
 // requireSeats returns an error if there are fewer seats than people have got. Nobody loses theirs by a number.
-func (g gathering) requireSeats(tx *entity.Tx, dates []uint32) error {
+func (g meetup) requireSeats(tx *entity.Tx, dates []uint32) error {
 	for _, number := range dates {
 		if taken := g.on(number).tally(tx).Going; g.Seats != 0 && taken > g.Seats {
 			return entity.Errorf(entity.Conflict, "%d seats are taken, so there cannot be fewer; turn somebody away first", taken)
@@ -297,7 +297,7 @@ func (g gathering) requireSeats(tx *entity.Tx, dates []uint32) error {
 	return nil
 }
 
-func move(tx *entity.Tx, req *pb.MoveGatheringRequest) (*pb.MoveGatheringResponse, error) {
+func move(tx *entity.Tx, req *pb.MoveMeetupRequest) (*pb.MoveMeetupResponse, error) {
 	post, g, err := requireEditor(tx, req.Seq)
 	if err != nil {
 		return nil, err
@@ -313,7 +313,7 @@ func move(tx *entity.Tx, req *pb.MoveGatheringRequest) (*pb.MoveGatheringRespons
 	to, i := newDate(tx.Now(), starts, ends), int(d.number)-1
 	switch {
 	case to.StartsAt == d.StartsAt && to.EndsAt == d.EndsAt:
-		return &pb.MoveGatheringResponse{}, nil // Nothing changes, so there is no event.
+		return &pb.MoveMeetupResponse{}, nil // Nothing changes, so there is no event.
 	case i > 0 && to.StartsAt <= g.Dates[i-1].StartsAt, i+1 < len(g.Dates) && to.StartsAt >= g.Dates[i+1].StartsAt:
 		return nil, entity.Errorf(entity.Invalid, "a date must stay between the dates before and after it")
 	}
@@ -323,10 +323,10 @@ func move(tx *entity.Tx, req *pb.MoveGatheringRequest) (*pb.MoveGatheringRespons
 	g.Dates[i] = to
 	g.notifyAttendees(tx, pb.PostNotice_RESCHEDULED, d.number)
 	g.announce(tx)
-	return &pb.MoveGatheringResponse{}, nil
+	return &pb.MoveMeetupResponse{}, nil
 }
 
-func cancel(tx *entity.Tx, req *pb.CancelGatheringRequest) (*pb.CancelGatheringResponse, error) {
+func cancel(tx *entity.Tx, req *pb.CancelMeetupRequest) (*pb.CancelMeetupResponse, error) {
 	me, err := conversation.RequireMember(tx)
 	if err != nil {
 		return nil, err
@@ -336,7 +336,7 @@ func cancel(tx *entity.Tx, req *pb.CancelGatheringRequest) (*pb.CancelGatheringR
 		return nil, err
 	}
 	if !g.mayCancel(tx, me) {
-		return nil, entity.Errorf(entity.Denied, "only the organiser and moderators can call off a gathering")
+		return nil, entity.Errorf(entity.Denied, "only the organiser and moderators can call off a meetup")
 	}
 	dates := g.upcoming(tx)
 	if req.Date != 0 {
@@ -346,17 +346,17 @@ func cancel(tx *entity.Tx, req *pb.CancelGatheringRequest) (*pb.CancelGatheringR
 		dates = slices.DeleteFunc(dates, func(number uint32) bool { return number != req.Date })
 	}
 	if len(dates) > 0 && me.Number != g.Organiser {
-		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, UserId: post.By, Seq: g.seq, Name: "gathering_cancelled", To: "true"})
+		conversation.Audit(tx, &pb.AdminAct{What: pb.AdminAct_SETTING_CHANGED, UserId: post.By, Seq: g.seq, Name: "meetup_cancelled", To: "true"})
 	}
 	g.cancelDates(tx, dates)
-	return &pb.CancelGatheringResponse{}, nil
+	return &pb.CancelMeetupResponse{}, nil
 }
 
-func (g gathering) mayCancel(v entity.Viewer, me *pb.Member) bool {
+func (g meetup) mayCancel(v entity.Viewer, me *pb.Member) bool {
 	return me != nil && (me.Number == g.Organiser || conversation.Can(v, me, pb.Right_DELETE_MESSAGES))
 }
 
-func (g gathering) cancelDates(tx *entity.Tx, dates []uint32) {
+func (g meetup) cancelDates(tx *entity.Tx, dates []uint32) {
 	if len(dates) == 0 {
 		return
 	}
@@ -367,33 +367,33 @@ func (g gathering) cancelDates(tx *entity.Tx, dates []uint32) {
 	g.announce(tx)
 }
 
-// find returns a gathering that the caller may read, with its post.
-func find(v entity.Viewer, seq uint64) (*entity.Event, gathering, error) {
+// find returns a meetup that the caller may read, with its post.
+func find(v entity.Viewer, seq uint64) (*entity.Event, meetup, error) {
 	post, _, err := conversation.Post(v, seq)
 	if err != nil {
-		return nil, gathering{}, err
+		return nil, meetup{}, err
 	}
 	g, ok := load(v, seq)
 	if !ok {
-		return nil, g, entity.Errorf(entity.NotFound, "post %d is not a gathering", seq)
+		return nil, g, entity.Errorf(entity.NotFound, "post %d is not a meetup", seq)
 	}
 	return post, g, nil
 }
 
-// load returns a gathering, whoever may read it.
-func load(v entity.Viewer, seq uint64) (g gathering, ok bool) {
-	row, ok := conversation.Gatherings.Get(v, pb.GatheringKey{Seq: seq})
+// load returns a meetup, whoever may read it.
+func load(v entity.Viewer, seq uint64) (g meetup, ok bool) {
+	row, ok := conversation.Meetups.Get(v, pb.MeetupKey{Seq: seq})
 	if _, changes := v.(*entity.Tx); changes {
 		row = row.CloneVT()
 	}
-	return gathering{row, seq}, ok
+	return meetup{row, seq}, ok
 }
 
 // requireOrganiser is find for the organiser, while they are a member. act completes the sentence "only the organiser can …".
-func requireOrganiser(tx *entity.Tx, seq uint64, act string) (*entity.Event, gathering, error) {
+func requireOrganiser(tx *entity.Tx, seq uint64, act string) (*entity.Event, meetup, error) {
 	me, err := conversation.RequireMember(tx)
 	if err != nil {
-		return nil, gathering{}, err
+		return nil, meetup{}, err
 	}
 	post, g, err := find(tx, seq)
 	if err == nil && me.Number != g.Organiser {
@@ -403,8 +403,8 @@ func requireOrganiser(tx *entity.Tx, seq uint64, act string) (*entity.Event, gat
 }
 
 // requireEditor is requireOrganiser for what all readers will see, so they must still have the rights for it.
-func requireEditor(tx *entity.Tx, seq uint64) (*entity.Event, gathering, error) {
-	post, g, err := requireOrganiser(tx, seq, "change a gathering")
+func requireEditor(tx *entity.Tx, seq uint64) (*entity.Event, meetup, error) {
+	post, g, err := requireOrganiser(tx, seq, "change a meetup")
 	if err != nil {
 		return nil, g, err
 	}

@@ -1,4 +1,4 @@
-package gatherings
+package meetups
 
 import (
 	"cmp"
@@ -23,7 +23,7 @@ const (
 // codeAlphabet is Crockford's: it has no letters that look like digits.
 const codeAlphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
-func attendees(v *entity.View, req *pb.GatheringPeopleRequest) (*pb.GatheringPeopleResponse, error) {
+func attendees(v *entity.View, req *pb.MeetupPeopleRequest) (*pb.MeetupPeopleResponse, error) {
 	me, err := conversation.RequireMember(v)
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func attendees(v *entity.View, req *pb.GatheringPeopleRequest) (*pb.GatheringPeo
 	if err != nil {
 		return nil, err
 	}
-	resp := &pb.GatheringPeopleResponse{}
+	resp := &pb.MeetupPeopleResponse{}
 	for key, ticket := range tickets.ScanAfter(v, d.withState(state), d.ticketKey(state, after)) {
 		if limit--; limit < 0 {
 			resp.Cursor = entity.Cursor(after)
@@ -62,16 +62,16 @@ func attendees(v *entity.View, req *pb.GatheringPeopleRequest) (*pb.GatheringPeo
 // isAttendeeVisible asks somebody who comes. Without an answer they are left out.
 func isAttendeeVisible(v *entity.View, id string) bool {
 	seen := func(acquainted bool) bool {
-		said, _ := entity.Ask[*pb.SeenAtGatheringResponse](v, &pb.SeenAtGatheringRequest{UserId: id, Acquainted: acquainted})
+		said, _ := entity.Ask[*pb.SeenAtMeetupResponse](v, &pb.SeenAtMeetupRequest{UserId: id, Acquainted: acquainted})
 		return said.GetYes()
 	}
 	return seen(false) || conversation.AcquaintedIn(v, v.Self().ID, id) && seen(true) // Most people show themselves to everybody.
 }
 
 // maySeeAttendee runs on somebody who comes. The list says where they will be, so a minor is in it only for people whom they know.
-func maySeeAttendee(v *entity.View, req *pb.SeenAtGatheringRequest) (*pb.SeenAtGatheringResponse, error) {
+func maySeeAttendee(v *entity.View, req *pb.SeenAtMeetupRequest) (*pb.SeenAtMeetupResponse, error) {
 	may := user.May(v, user.Requester{Caller: v.Caller(), Acquainted: req.Acquainted}, pb.Act_SEE_PROFILE).Allowed
-	return &pb.SeenAtGatheringResponse{Yes: may && !user.IsErased(v) && (!user.IsMinor(v) || user.IsClose(v, v.Caller()))}, nil
+	return &pb.SeenAtMeetupResponse{Yes: may && !user.IsErased(v) && (!user.IsMinor(v) || user.IsClose(v, v.Caller()))}, nil
 }
 
 func removeAttendee(tx *entity.Tx, req *pb.TurnAwayRequest) (*pb.TurnAwayResponse, error) {
@@ -97,7 +97,7 @@ func removeAttendee(tx *entity.Tx, req *pb.TurnAwayRequest) (*pb.TurnAwayRespons
 		return nil, entity.Errorf(entity.Invalid, "you cannot turn yourself away; change your answer")
 	}
 	d.withdraw(tx, m.Number)
-	d.putAnswer(tx, m.Number, &pb.GatheringAnswer{State: pb.Attendance_TURNED_AWAY})
+	d.putAnswer(tx, m.Number, &pb.MeetupAnswer{State: pb.Attendance_TURNED_AWAY})
 	d.notify(tx, m.UserId, pb.PostNotice_TURNED_AWAY)
 	d.signal(tx, m.Number, g.Organiser)
 	g.runDue(tx)

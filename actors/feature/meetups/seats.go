@@ -1,4 +1,4 @@
-package gatherings
+package meetups
 
 import (
 	"cmp"
@@ -15,9 +15,9 @@ import (
 // A tribe runs one command at a time, so seats are exact without more ado. An answer is in two rows, and counted in a third:
 // only enter and withdraw write them.
 var (
-	answers = entity.TableBy[pb.GatheringAnswerKey]()
-	tickets = entity.TableBy[pb.GatheringTicketKey]()
-	tallies = entity.TableBy[pb.GatheringTallyKey]()
+	answers = entity.TableBy[pb.MeetupAnswerKey]()
+	tickets = entity.TableBy[pb.MeetupTicketKey]()
+	tallies = entity.TableBy[pb.MeetupTallyKey]()
 )
 
 const (
@@ -31,7 +31,7 @@ const (
 	notifyBatch = 30
 )
 
-func answer(tx *entity.Tx, req *pb.AnswerGatheringRequest) (*pb.AnswerGatheringResponse, error) {
+func answer(tx *entity.Tx, req *pb.AnswerMeetupRequest) (*pb.AnswerMeetupResponse, error) {
 	me, err := conversation.RequireMember(tx)
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func answer(tx *entity.Tx, req *pb.AnswerGatheringRequest) (*pb.AnswerGatheringR
 	if err != nil {
 		return nil, err
 	}
-	if old == nil && row != nil && answers.Count(tx, pb.GatheringAnswerByMember(me.Number)) >= maxAnswers {
+	if old == nil && row != nil && answers.Count(tx, pb.MeetupAnswerByMember(me.Number)) >= maxAnswers {
 		return nil, entity.Errorf(entity.TooLarge, "you can have answered for at most %d dates in a tribe; take back an answer first", maxAnswers)
 	}
 	if !proto.Equal(row, old) {
@@ -61,14 +61,14 @@ func answer(tx *entity.Tx, req *pb.AnswerGatheringRequest) (*pb.AnswerGatheringR
 	if own != nil {
 		own.Code = "" // The reply is stored.
 	}
-	return &pb.AnswerGatheringResponse{Mine: own}, nil
+	return &pb.AnswerMeetupResponse{Mine: own}, nil
 }
 
-// answerable returns the date that an answer is for. People can give back a seat also if they may not read the gathering any more.
-func answerable(tx *entity.Tx, me *pb.Member, req *pb.AnswerGatheringRequest) (date, error) {
+// answerable returns the date that an answer is for. People can give back a seat also if they may not read the meetup any more.
+func answerable(tx *entity.Tx, me *pb.Member, req *pb.AnswerMeetupRequest) (date, error) {
 	declines := req.State == 0 || req.State == pb.Attendance_NOT_GOING
 	g, stands := load(tx, req.Seq)
-	key := pb.GatheringAnswerKey{Member: me.Number, Seq: req.Seq, Date: max(1, req.Date)}
+	key := pb.MeetupAnswerKey{Member: me.Number, Seq: req.Seq, Date: max(1, req.Date)}
 	if !declines || !stands || !answers.Has(tx, key) || !conversation.MessageExists(tx, req.Seq) {
 		if _, _, err := find(tx, req.Seq); err != nil {
 			return date{}, err
@@ -82,7 +82,7 @@ func answerable(tx *entity.Tx, me *pb.Member, req *pb.AnswerGatheringRequest) (d
 	case !declines && conversation.Of(tx).Frozen:
 		return date{}, entity.Errorf(entity.Denied, "this tribe was dissolved: you can only give back your seat")
 	case !declines && !g.mayAttend(tx, conversation.NewReader(tx, tx.Caller())):
-		return date{}, entity.Errorf(entity.Denied, "you cannot take part in this gathering")
+		return date{}, entity.Errorf(entity.Denied, "you cannot take part in this meetup")
 	case req.State == pb.Attendance_GOING && g.address(tx) != "" && !mayReceiveAddress(tx, conversation.Name(tx, g.Organiser)):
 		return date{}, entity.Errorf(entity.Denied, "minors can only go to an address that a moderator or somebody whom they know has given")
 	case req.State == 0: // Also for what is over: it is their own record.
@@ -91,13 +91,13 @@ func answerable(tx *entity.Tx, me *pb.Member, req *pb.AnswerGatheringRequest) (d
 	return g.upcomingDate(tx, req.Date)
 }
 
-// mayAttend reports whether somebody who reads a gathering may also come. A moderator reads it past a block, to moderate it.
-func (g gathering) mayAttend(v entity.Viewer, reader *conversation.Reader) bool {
+// mayAttend reports whether somebody who reads a meetup may also come. A moderator reads it past a block, to moderate it.
+func (g meetup) mayAttend(v entity.Viewer, reader *conversation.Reader) bool {
 	return reader.CanSeeUser(conversation.Name(v, g.Organiser))
 }
 
 // decide returns what somebody gets who has an answer, or none, and gives a new one. It is nil if they take it back.
-func (d date) decide(tx *entity.Tx, old *pb.GatheringAnswer, req *pb.AnswerGatheringRequest) (*pb.GatheringAnswer, error) {
+func (d date) decide(tx *entity.Tx, old *pb.MeetupAnswer, req *pb.AnswerMeetupRequest) (*pb.MeetupAnswer, error) {
 	switch {
 	case old.GetState() == pb.Attendance_TURNED_AWAY:
 		return nil, entity.Errorf(entity.Denied, "the organiser has taken you off this date")
@@ -109,7 +109,7 @@ func (d date) decide(tx *entity.Tx, old *pb.GatheringAnswer, req *pb.AnswerGathe
 	case req.Guests > max(d.of.Guests, old.GetGuests()):
 		return nil, entity.Errorf(entity.TooLarge, "you can bring at most %d guests", d.of.Guests)
 	}
-	row, t := &pb.GatheringAnswer{State: req.State, Guests: req.Guests, Unlisted: req.Unlisted}, d.tally(tx)
+	row, t := &pb.MeetupAnswer{State: req.State, Guests: req.Guests, Unlisted: req.Unlisted}, d.tally(tx)
 	switch was := old.GetState(); {
 	case was == pb.Attendance_GOING && req.State == was && req.Guests > old.Guests && (t.Waiting > 0 || !d.hasRoom(t, req.Guests-old.Guests)):
 		return nil, entity.Errorf(entity.Conflict, "there is no room for more guests; you keep what you have")
@@ -127,7 +127,7 @@ func (d date) decide(tx *entity.Tx, old *pb.GatheringAnswer, req *pb.AnswerGathe
 	return row, nil
 }
 
-func (d date) hasRoom(t *pb.GatheringTally, people uint32) bool {
+func (d date) hasRoom(t *pb.MeetupTally, people uint32) bool {
 	return d.of.Seats == 0 || t.Going+people <= d.of.Seats
 }
 
@@ -156,7 +156,7 @@ func (d date) firstWaiting(v entity.Viewer) uint32 {
 }
 
 // putAnswer stores the answer of a member who has none. Without a ticket it gets the next. It does nothing for nil.
-func (d date) putAnswer(tx *entity.Tx, member uint32, row *pb.GatheringAnswer) {
+func (d date) putAnswer(tx *entity.Tx, member uint32, row *pb.MeetupAnswer) {
 	if row == nil {
 		return
 	}
@@ -168,7 +168,7 @@ func (d date) putAnswer(tx *entity.Tx, member uint32, row *pb.GatheringAnswer) {
 	count(t, row, 1)
 	tallies.Put(tx, d.tallyKey(), t)
 	answers.Put(tx, d.answerKey(member), row)
-	tickets.Put(tx, d.ticketKey(row.State, row.Ticket), &pb.GatheringTicket{Member: member})
+	tickets.Put(tx, d.ticketKey(row.State, row.Ticket), &pb.MeetupTicket{Member: member})
 }
 
 // withdraw deletes the answer of a member, if they have one.
@@ -185,7 +185,7 @@ func (d date) withdraw(tx *entity.Tx, member uint32) {
 }
 
 // count adds an answer to a tally. If by is -1, it removes it.
-func count(t *pb.GatheringTally, row *pb.GatheringAnswer, by int) {
+func count(t *pb.MeetupTally, row *pb.MeetupAnswer, by int) {
 	switch party := uint32(by) * (1 + row.Guests); row.State {
 	case pb.Attendance_GOING:
 		if t.Going += party; row.Arrived {
@@ -198,7 +198,7 @@ func count(t *pb.GatheringTally, row *pb.GatheringAnswer, by int) {
 	}
 }
 
-// signal tells the devices of some members to get the gathering again.
+// signal tells the devices of some members to get the meetup again.
 func (d date) signal(tx *entity.Tx, members ...uint32) {
 	var users []uint64
 	for i, number := range members {
@@ -241,31 +241,31 @@ func (d date) placeOf(v entity.Viewer, ticket uint64, most uint32) (place uint32
 	return 0
 }
 
-func (d date) answerOf(v entity.Viewer, member uint32) *pb.GatheringAnswer {
+func (d date) answerOf(v entity.Viewer, member uint32) *pb.MeetupAnswer {
 	row, _ := answers.Get(v, d.answerKey(member))
 	return row
 }
 
 // tally returns a row that must not be changed.
-func (d date) tally(v entity.Viewer) *pb.GatheringTally {
+func (d date) tally(v entity.Viewer) *pb.MeetupTally {
 	t, _ := tallies.Get(v, d.tallyKey())
-	return cmp.Or(t, &pb.GatheringTally{})
+	return cmp.Or(t, &pb.MeetupTally{})
 }
 
-func (d date) tallyKey() pb.GatheringTallyKey {
-	return pb.GatheringTallyKey{Seq: d.of.seq, Date: d.number}
+func (d date) tallyKey() pb.MeetupTallyKey {
+	return pb.MeetupTallyKey{Seq: d.of.seq, Date: d.number}
 }
 
-func (d date) answerKey(member uint32) pb.GatheringAnswerKey {
-	return pb.GatheringAnswerKey{Member: member, Seq: d.of.seq, Date: d.number}
+func (d date) answerKey(member uint32) pb.MeetupAnswerKey {
+	return pb.MeetupAnswerKey{Member: member, Seq: d.of.seq, Date: d.number}
 }
 
-func (d date) ticketKey(state pb.Attendance_State, ticket uint64) pb.GatheringTicketKey {
-	return pb.GatheringTicketKey{Seq: d.of.seq, Date: d.number, State: uint32(state), Ticket: ticket}
+func (d date) ticketKey(state pb.Attendance_State, ticket uint64) pb.MeetupTicketKey {
+	return pb.MeetupTicketKey{Seq: d.of.seq, Date: d.number, State: uint32(state), Ticket: ticket}
 }
 
-func (d date) withState(state pb.Attendance_State) pb.Prefix[pb.GatheringTicketKey] {
-	return pb.GatheringTicketBySeqDateState(d.of.seq, d.number, uint32(state))
+func (d date) withState(state pb.Attendance_State) pb.Prefix[pb.MeetupTicketKey] {
+	return pb.MeetupTicketBySeqDateState(d.of.seq, d.number, uint32(state))
 }
 
 // mayCome reports whether somebody with an answer wants to hear of the date.

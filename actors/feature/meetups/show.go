@@ -1,4 +1,4 @@
-package gatherings
+package meetups
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ const (
 	placesInList = 30
 )
 
-func get(v *entity.View, req *pb.GetGatheringRequest) (*pb.GetGatheringResponse, error) {
+func get(v *entity.View, req *pb.GetMeetupRequest) (*pb.GetMeetupResponse, error) {
 	post, g, err := find(v, req.Seq)
 	if err != nil {
 		return nil, err
@@ -28,18 +28,18 @@ func get(v *entity.View, req *pb.GetGatheringRequest) (*pb.GetGatheringResponse,
 	if err != nil {
 		return nil, err
 	}
-	return &pb.GetGatheringResponse{Gathering: d.show(v, conversation.NewReader(v, v.Caller()), post, maxWaiting)}, nil
+	return &pb.GetMeetupResponse{Meetup: d.show(v, conversation.NewReader(v, v.Caller()), post, maxWaiting)}, nil
 }
 
 // next returns the number of the next date that can take place, or else of the last.
-func (g gathering) next(v entity.Viewer) uint32 {
+func (g meetup) next(v entity.Viewer) uint32 {
 	return append(g.upcoming(v), uint32(len(g.Dates)))[0]
 }
 
-// show returns a date of a gathering whose post the reader may read.
-func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Event, places uint32) *pb.GatheringItem {
+// show returns a date of a meetup whose post the reader may read.
+func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Event, places uint32) *pb.MeetupItem {
 	g, me := d.of, reader.Member()
-	item := &pb.GatheringItem{
+	item := &pb.MeetupItem{
 		ConversationId: v.Self().ID, Seq: g.seq, Date: d.number, Dates: uint32(len(g.Dates)), By: post.By,
 		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Zone: g.Zone, Repetition: g.Repetition, Cancelled: d.isCancelled(v),
 		Seats: g.Seats, Guests: g.Guests, Revision: g.Revision, ChangedAt: g.ChangedAt,
@@ -71,7 +71,7 @@ func (d date) show(v *entity.View, reader *conversation.Reader, post *entity.Eve
 }
 
 // isProtectedMinor reports whether the caller must not learn where an organiser will be: that is a minor who does not know them, and
-// strangers can find the tribe. It may have been hidden when the gathering was announced.
+// strangers can find the tribe. It may have been hidden when the meetup was announced.
 func isProtectedMinor(v entity.Viewer, organiser string) bool {
 	if organiser == "" || conversation.Of(v).Visibility == pb.Conversation_HIDDEN {
 		return false
@@ -94,12 +94,12 @@ func mayReceiveAddress(v entity.Viewer, organiser string) bool {
 	return conversation.Can(v, m, pb.Right_DELETE_MESSAGES) && conversation.NewReader(v, v.Person(organiser)).CanSeeUser(v.Caller().User)
 }
 
-func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResponse, error) {
-	after, ok := entity.SplitCursor(req.Cursor, len(date{Gathering_Date: &pb.Gathering_Date{}}.position()))
+func list(v *entity.View, req *pb.ListMeetupsRequest) (*pb.ListMeetupsResponse, error) {
+	after, ok := entity.SplitCursor(req.Cursor, len(date{Meetup_Date: &pb.Meetup_Date{}}.position()))
 	if req.Cursor != "" && !ok {
 		return nil, entity.InvalidCursor()
 	}
-	resp, reader := &pb.ListGatheringsResponse{}, conversation.NewReader(v, v.Caller())
+	resp, reader := &pb.ListMeetupsResponse{}, conversation.NewReader(v, v.Caller())
 	if !conversation.HasPosts(v) || reader.Member() == nil && (req.Mine || !reader.CanVisit()) {
 		return resp, nil
 	}
@@ -119,12 +119,12 @@ func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResp
 		if post == nil {
 			continue
 		}
-		if len(resp.Gatherings) == limit || bytes > entity.MaxPageBytes/2 {
+		if len(resp.Meetups) == limit || bytes > entity.MaxPageBytes/2 {
 			resp.Cursor = entity.JoinCursor(after...)
 			break
 		}
 		item := d.show(v, reader, post, placesInList)
-		resp.Gatherings, bytes, after = append(resp.Gatherings, item), bytes+entity.EncodedSize(item), d.position()
+		resp.Meetups, bytes, after = append(resp.Meetups, item), bytes+entity.EncodedSize(item), d.position()
 	}
 	return resp, nil
 }
@@ -133,10 +133,10 @@ func list(v *entity.View, req *pb.ListGatheringsRequest) (*pb.ListGatheringsResp
 func (d date) position() []uint64 { return []uint64{uint64(d.StartsAt), d.of.seq, uint64(d.number)} }
 
 // candidates returns the dates that a list asks for, in order, whoever may read them.
-func candidates(v *entity.View, req *pb.ListGatheringsRequest, member uint32) (dates []date) {
+func candidates(v *entity.View, req *pb.ListMeetupsRequest, member uint32) (dates []date) {
 	answered := map[uint64][]uint32{}
 	if req.Mine {
-		for key, row := range answers.Scan(v, pb.GatheringAnswerByMember(member)) {
+		for key, row := range answers.Scan(v, pb.MeetupAnswerByMember(member)) {
 			if mayCome(row.State) {
 				answered[key.Seq] = append(answered[key.Seq], key.Date)
 			}
@@ -144,7 +144,7 @@ func candidates(v *entity.View, req *pb.ListGatheringsRequest, member uint32) (d
 	}
 	seqs := []uint64{req.Seq}
 	if req.Seq == 0 {
-		for key, row := range conversation.OpenGatherings.Scan(v, nil) {
+		for key, row := range conversation.OpenMeetups.Scan(v, nil) {
 			if (req.Recent || row.EndsAt > v.Now().UnixMilli()) && (!req.Mine || row.Organiser == member || answered[key.Seq] != nil) {
 				seqs = append(seqs, key.Seq)
 			}
@@ -156,7 +156,7 @@ func candidates(v *entity.View, req *pb.ListGatheringsRequest, member uint32) (d
 			switch d := g.on(i + 1); {
 			case req.Mine && g.Organiser != member && !slices.Contains(answered[seq], d.number):
 			case req.Once && (!d.isUpcoming(v) || len(dates) > 0 && dates[len(dates)-1].of.seq == seq):
-			case req.Seq != 0, !d.isOver(v), req.Recent && d.Stage != pb.Gathering_Date_FORGOTTEN:
+			case req.Seq != 0, !d.isOver(v), req.Recent && d.Stage != pb.Meetup_Date_FORGOTTEN:
 				dates = append(dates, d)
 			}
 		}
@@ -165,40 +165,40 @@ func candidates(v *entity.View, req *pb.ListGatheringsRequest, member uint32) (d
 	return dates
 }
 
-// mine runs on a user. They have no rows about gatherings: their tribes are asked.
-func mine(v *entity.View, _ *pb.MyGatheringsRequest) (*pb.MyGatheringsResponse, error) {
+// mine runs on a user. They have no rows about meetups: their tribes are asked.
+func mine(v *entity.View, _ *pb.MyMeetupsRequest) (*pb.MyMeetupsResponse, error) {
 	if err := user.RequireSelf(v); err != nil {
 		return nil, err
 	}
 	all, _, _ := collect(v, ofAllTribes(v), maxPage) // A damaged tribe does not hide the others.
 	page, _ := entity.TakePage(slices.All(all), maxPage, func(int) uint64 { return 0 })
-	return &pb.MyGatheringsResponse{Gatherings: page}, nil
+	return &pb.MyMeetupsResponse{Meetups: page}, nil
 }
 
 // ofAllTribes returns a request for the user's own dates in each of their tribes.
-func ofAllTribes(v *entity.View) (each []*pb.ListGatheringsRequest) {
+func ofAllTribes(v *entity.View) (each []*pb.ListMeetupsRequest) {
 	for key := range user.Tribes.Scan(v, nil) {
-		each = append(each, &pb.ListGatheringsRequest{ConversationId: key.Conversation, Limit: maxPage, Mine: true})
+		each = append(each, &pb.ListMeetupsRequest{ConversationId: key.Conversation, Limit: maxPage, Mine: true})
 	}
 	return each
 }
 
 // collect returns the earliest dates of some lists, also if a tribe has failed, and whether they fill a calendar or are as many as
 // were wanted. It bounds its own work: each list has few pages before the last date that fits.
-func collect(v *entity.View, each []*pb.ListGatheringsRequest, most int) (all []*pb.GatheringItem, full bool, err error) {
+func collect(v *entity.View, each []*pb.ListMeetupsRequest, most int) (all []*pb.MeetupItem, full bool, err error) {
 	for len(each) > 0 {
-		var pages []entity.Answer[*pb.ListGatheringsResponse]
-		v.Unlimited(func() { pages = entity.AskAll[*pb.ListGatheringsResponse](v, each) })
+		var pages []entity.Answer[*pb.ListMeetupsResponse]
+		v.Unlimited(func() { pages = entity.AskAll[*pb.ListMeetupsResponse](v, each) })
 		for _, said := range pages {
-			if all = append(all, said.Reply.GetGatherings()...); said.Err != nil {
+			if all = append(all, said.Reply.GetMeetups()...); said.Err != nil {
 				err = said.Err
 			}
 		}
-		slices.SortStableFunc(all, func(a, b *pb.GatheringItem) int { return cmp.Compare(a.StartsAt, b.StartsAt) })
+		slices.SortStableFunc(all, func(a, b *pb.MeetupItem) int { return cmp.Compare(a.StartsAt, b.StartsAt) })
 		all, full = truncateToFit(all, most)
-		var more []*pb.ListGatheringsRequest
+		var more []*pb.ListMeetupsRequest
 		for i, said := range pages {
-			if page := said.Reply.GetGatherings(); said.Reply.GetCursor() != "" && (!full || page[len(page)-1].StartsAt < all[len(all)-1].StartsAt) {
+			if page := said.Reply.GetMeetups(); said.Reply.GetCursor() != "" && (!full || page[len(page)-1].StartsAt < all[len(all)-1].StartsAt) {
 				next := each[i].CloneVT()
 				next.Cursor, more = said.Reply.Cursor, append(more, next)
 			}
@@ -209,7 +209,7 @@ func collect(v *entity.View, each []*pb.ListGatheringsRequest, most int) (all []
 }
 
 // truncateToFit returns the first dates, up to the one with which they are so many, or have the bytes of a calendar.
-func truncateToFit(items []*pb.GatheringItem, most int) (first []*pb.GatheringItem, full bool) {
+func truncateToFit(items []*pb.MeetupItem, most int) (first []*pb.MeetupItem, full bool) {
 	left := maxCalendarBytes
 	for i, item := range items {
 		if left -= item.SizeVT(); left <= 0 || i+1 == most {

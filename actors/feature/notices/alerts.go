@@ -17,7 +17,7 @@ import (
 var unseenAlerts = entity.OneRow[pb.UnheededRings]()
 
 const (
-	// alertInterval is the time after which an unread notice alerts again, and meetupAlertInterval that of a gathering, which may begin soon.
+	// alertInterval is the time after which an unread notice alerts again, and meetupAlertInterval that of a meetup, which may begin soon.
 	alertInterval, meetupAlertInterval = time.Hour, 15 * time.Minute
 	// alertWindow is how long an alert counts.
 	alertWindow = 12 * time.Hour

@@ -57,7 +57,7 @@ func notify(tx *entity.Tx, req *pb.NotifyOfPostRequest) (*pb.NotifyOfPostRespons
 	return &pb.NotifyOfPostResponse{}, nil
 }
 
-// isPersonal reports whether a notice is a word from somebody. What happens to a gathering or a tribe is none, and a removal request names nobody.
+// isPersonal reports whether a notice is a word from somebody. What happens to a meetup or a tribe is none, and a removal request names nobody.
 func isPersonal(why pb.PostNotice_Why) bool { return why <= pb.PostNotice_MENTIONED }
 
 // renew completes a new notice, which takes the place of an old one. That may be nil.

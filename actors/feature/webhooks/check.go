@@ -60,12 +60,12 @@ func checkExplanation(tx *entity.Tx, req *pb.CreatePollRequest) error {
 	return checkExtraText(tx, req.Quiz.GetExplanation())
 }
 
-// checkAddress and checkNewAddress do the same for the address of a gathering.
-func checkAddress(tx *entity.Tx, req *pb.CreateGatheringRequest) error {
+// checkAddress and checkNewAddress do the same for the address of a meetup.
+func checkAddress(tx *entity.Tx, req *pb.CreateMeetupRequest) error {
 	return checkExtraText(tx, req.Address)
 }
 
-func checkNewAddress(tx *entity.Tx, req *pb.ChangeGatheringRequest) error {
+func checkNewAddress(tx *entity.Tx, req *pb.ChangeMeetupRequest) error {
 	return checkExtraText(tx, req.GetAddress())
 }
 

@@ -40,7 +40,7 @@ var Feature = entity.Feature{Name: "webhooks", Parts: []entity.Part{
 		&pb.GroupCreated{}, &pb.GroupChanged{}, &pb.GroupDissolved{},
 		&pb.ChannelCreated{}, &pb.ChannelChanged{},
 		&pb.TribeFounded{}, &pb.TribeChanged{}, &pb.TribeDissolving{}, &pb.TribeRestored{},
-		&pb.PostChanged{}, &pb.GatheringChanged{}, &pb.AlbumChanged{},
+		&pb.PostChanged{}, &pb.MeetupChanged{}, &pb.AlbumChanged{},
 		&pb.MemberJoined{}, &pb.MembersJoined{}, &pb.MemberLeft{}, &pb.MemberRemoved{}, &pb.RoleChanged{},
 		&pb.AccountIdle{}, &pb.AccountErased{},
 		&pb.ReportEscalated{},

@@ -43,7 +43,7 @@ var tools = []tool{
 	{"search_messages", "Finds messages, posts and comments that have all of some words, the latest first. Without words it returns the latest messages.",
 		`"words":{"type":"string","description":"A few words; empty for the latest messages."},` + dialogParameter + `},"required":["words"]`, (*toolRunner).messages},
 	{"list_dialogs", "Lists the conversations and tribes that you may read, with the number of unread messages.", `}`, (*toolRunner).dialogs},
-	{"list_events", "Lists the gatherings that are to come in the tribes that you may read, the earliest first.", dialogParameter + `}`, (*toolRunner).events},
+	{"list_events", "Lists the meetups that are to come in the tribes that you may read, the earliest first.", dialogParameter + `}`, (*toolRunner).events},
 	{"find_people", "Lists who has lately written in the conversations that you may read, by first name, with how much and when last.",
 		`"name":{"type":"string","description":"The beginning of a first name; empty for all."},` + dialogParameter + `}`, (*toolRunner).people},
 }
@@ -298,13 +298,13 @@ func (r *toolRunner) dialogs(arguments) ([]resultItem, error) {
 	})
 }
 
-// events is list_events. A gathering is a post, and is left out if that is. Its place is never shown.
+// events is list_events. A meetup is a post, and is left out if that is. Its place is never shown.
 func (r *toolRunner) events(args arguments) ([]resultItem, error) {
 	return r.each(args, func(w grantedRange) (lines []resultItem, _ error) {
-		dates := map[uint64]*pb.GatheringItem{}
+		dates := map[uint64]*pb.MeetupItem{}
 		posts, err := r.readPages(w, func(cursor string) (seqs []uint64, next string, _ error) {
-			page, err := assistants.Call[*pb.ListGatheringsResponse](r.As, &pb.ListGatheringsRequest{ConversationId: w.conversation, Limit: pageFound, Once: true, Cursor: cursor})
-			for _, g := range page.GetGatherings() {
+			page, err := assistants.Call[*pb.ListMeetupsResponse](r.As, &pb.ListMeetupsRequest{ConversationId: w.conversation, Limit: pageFound, Once: true, Cursor: cursor})
+			for _, g := range page.GetMeetups() {
 				dates[g.Seq], seqs = g, append(seqs, g.Seq)
 			}
 			return seqs, page.GetCursor(), err

@@ -22,7 +22,7 @@ var reasons = map[pb.Recommended_Reason]string{
 	pb.Recommended_NEAR_TRIBE: "it is near a tribe of the asker",
 }
 
-// recommend adds the tribes that are recommended to the asker, and notes the posts and gatherings. People have written these, so
+// recommend adds the tribes that are recommended to the asker, and notes the posts and meetups. People have written these, so
 // they are read like all other messages. Discovery refuses unless the asker has chosen recommendations.
 func (p *prompt) recommend() (err error) {
 	if p.picks == nil {
@@ -35,10 +35,10 @@ func (p *prompt) recommend() (err error) {
 				continue
 			}
 			p.add(pb.AnswerReceipt_RECOMMENDATIONS, recommendedTribe{it.Name, it.Description, it.Tags, it.Members, reasons[r.Reason]})
-		case pb.Discovered_POST, pb.Discovered_GATHERING:
+		case pb.Discovered_POST, pb.Discovered_MEETUP:
 			post := recommendedSource{Why: reasons[r.Reason], where: &pb.AnswerSource{ConversationId: it.ConversationId, Seq: it.Seq}}
-			if it.Gathering != nil {
-				post.Starts = FormatTime(it.Gathering.StartsAt)
+			if it.Meetup != nil {
+				post.Starts = FormatTime(it.Meetup.StartsAt)
 			}
 			p.recommended = append(p.recommended, post)
 		}
@@ -46,7 +46,7 @@ func (p *prompt) recommend() (err error) {
 	return err
 }
 
-// A recommendedSource is a post or a gathering as a line of the data.
+// A recommendedSource is a post or a meetup as a line of the data.
 type recommendedSource struct {
 	Source int    `json:"recommended_source"`
 	Starts string `json:"event_starts,omitempty"`

@@ -33,26 +33,26 @@ func centerOf(cell string) *point {
 	return &point{fmt.Sprintf("%.2f", area.Centre().Lat), fmt.Sprintf("%.2f", area.Centre().Lng)}
 }
 
-// dates returns the next gatherings.
+// dates returns the next meetups.
 func (req *Request) dates() (all []*occurrence, err *entity.Error) {
-	found, err := query[*pb.ListGatheringsResponse](req, &pb.ListGatheringsRequest{ConversationId: req.Tribe, Limit: datesShown, Once: true})
-	for _, one := range found.GetGatherings() {
+	found, err := query[*pb.ListMeetupsResponse](req, &pb.ListMeetupsRequest{ConversationId: req.Tribe, Limit: datesShown, Once: true})
+	for _, one := range found.GetMeetups() {
 		all = append(all, req.date(one))
 	}
 	return all, err
 }
 
-func (req *Request) gathering(p *post, seq uint64) *entity.Error {
-	found, err := query[*pb.GetGatheringResponse](req, &pb.GetGatheringRequest{ConversationId: req.Tribe, Seq: seq})
+func (req *Request) meetup(p *post, seq uint64) *entity.Error {
+	found, err := query[*pb.GetMeetupResponse](req, &pb.GetMeetupRequest{ConversationId: req.Tribe, Seq: seq})
 	if err != nil {
 		return err
 	}
-	g := found.Gathering
+	g := found.Meetup
 	p.Date, p.Title, p.words, p.Text = req.date(g), g.Title, g.Description, spans(&pb.Text{Text: g.Description})
 	return nil
 }
 
-func (req *Request) date(g *pb.GatheringItem) *occurrence {
+func (req *Request) date(g *pb.MeetupItem) *occurrence {
 	zone, l := cmp.Or(entity.Zone(g.Zone), time.UTC), req.Language
 	d := &occurrence{
 		Path: req.path(g.Seq), Title: g.Title, Zone: zone.String(), Starts: time.UnixMilli(g.StartsAt).In(zone), Ends: time.UnixMilli(g.EndsAt).In(zone),

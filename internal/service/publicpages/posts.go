@@ -16,7 +16,7 @@ type post struct {
 	Named                      bool // Author is their name.
 	At                         time.Time
 	Hue, Likes, Comments       int
-	Title                      string // of an album or a gathering
+	Title                      string // of an album or a meetup
 	Text                       []span
 	Images                     []postImage
 	More                       int // items of an album that are not among the pictures
@@ -51,8 +51,8 @@ func (req *Request) post(item *pb.PostItem) (*post, *entity.Error) {
 	switch {
 	case marked("album"):
 		return p, req.album(p, item.Seq)
-	case marked("gathering"):
-		return p, req.gathering(p, item.Seq)
+	case marked("meetup"):
+		return p, req.meetup(p, item.Seq)
 	}
 	p.Text = spans(text)
 	for _, one := range itemsOf(content) {

@@ -28,7 +28,7 @@ const Prefix = "/t/"
 const (
 	// postsPage bounds the posts of a page. Each takes up to three more queries.
 	postsPage = 10
-	// datesShown bounds the gatherings beside them.
+	// datesShown bounds the meetups beside them.
 	datesShown = 5
 	// summaryChars is as much as link previews show.
 	summaryChars = 200

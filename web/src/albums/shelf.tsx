@@ -1,4 +1,4 @@
-// Lists of albums: all of a tribe, the latest pictures beside its posts, and those that belong to a gathering.
+// Lists of albums: all of a tribe, the latest pictures beside its posts, and those that belong to a meetup.
 
 import { call } from '../api/link.ts';
 import type { ListAlbumsRequest, PostItem } from '../api/types.gen.ts';
@@ -13,7 +13,7 @@ import { textOf } from '../tribes/post.tsx';
 import { actions, howMany, Picture, touches, type Album } from './parts.tsx';
 import { say } from './words.ts';
 
-/** In a long log a page can be empty. So many are asked for at once: more for the albums of a gathering, which have no button for that. */
+/** In a long log a page can be empty. So many are asked for at once: more for the albums of a meetup, which have no button for that. */
 const [emptyPages, emptyPagesAbout] = [4, 25];
 
 async function nextAlbums(which: ListAlbumsRequest) {

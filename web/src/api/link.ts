@@ -45,13 +45,13 @@ export class Refused extends Error {
   }
 }
 
-/** refusalOf is what the server has said, in the person's language if that can be loaded. What it calls a gathering is an event on the screen. */
+/** refusalOf is what the server has said, in the person's language if that can be loaded. What it calls a meetup is an event on the screen. */
 export async function refusalOf(code: string, sentence: string): Promise<Refused> {
   const to = language.value;
   return new Refused(
     code,
     to === 'en'
-      ? sentence.replace(/(\ba )?gathering/g, (_, a) => (a ? 'an event' : 'event'))
+      ? sentence.replace(/(\ba )?meetup/g, (_, a) => (a ? 'an event' : 'event'))
       : await import('../text/refusals.ts').then(
           (m) => m.translated(sentence, to),
           () => sentence,
@@ -130,7 +130,7 @@ export function connect(token: string, listener: Listener) {
 
 // Events that arrive close together are drawn together: one by one, thousands froze the page for
 // minutes. They are gathered for as long as the last drawing took, within these bounds, in ms.
-const gathering = { least: 10, most: 500, now: 10 };
+const batchDelay = { least: 10, most: 500, now: 10 };
 const gathered: (() => void)[] = [];
 
 /** The event after a reply is not held back: it is usually what the person has just done. */
@@ -139,7 +139,7 @@ let replied = false;
 function gather(tell: () => void) {
   gathered.push(tell);
   if (replied) deliver();
-  else if (gathered.length === 1) setTimeout(deliver, gathering.now);
+  else if (gathered.length === 1) setTimeout(deliver, batchDelay.now);
   replied = false;
 }
 
@@ -158,7 +158,7 @@ function deliver() {
   });
   // Preact has queued the drawing as a microtask, so this one runs after it.
   queueMicrotask(() => {
-    gathering.now = Math.min(gathering.most, gathering.least + performance.now() - began);
+    batchDelay.now = Math.min(batchDelay.most, batchDelay.least + performance.now() - began);
   });
 }
 

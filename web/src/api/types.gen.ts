@@ -329,46 +329,46 @@ export interface Methods {
   /** MarkSeen marks the caller's notices as read. */
   'Notices.MarkSeen': [MarkActivitySeenRequest, MarkActivitySeenResponse];
   /**
-   * Create announces a gathering, whose organiser is the caller. They need the rights SEND and ORGANISE. Minors can organise only in hidden tribes.
-   * If the organiser leaves the tribe, their gatherings are called off.
+   * Create announces a meetup, whose organiser is the caller. They need the rights SEND and ORGANISE. Minors can organise only in hidden tribes.
+   * If the organiser leaves the tribe, their meetups are called off.
    */
-  'Gatherings.Create': [CreateGatheringRequest, CreateGatheringResponse];
-  /** Get returns a date of a gathering. If the caller may not read it, the error is the same as if there were none. */
-  'Gatherings.Get': [GetGatheringRequest, GetGatheringResponse];
+  'Meetups.Create': [CreateMeetupRequest, CreateMeetupResponse];
+  /** Get returns a date of a meetup. If the caller may not read it, the error is the same as if there were none. */
+  'Meetups.Get': [GetMeetupRequest, GetMeetupResponse];
   /** List returns the dates in a tribe that are not over and that the caller may read, the earliest first. */
-  'Gatherings.List': [ListGatheringsRequest, ListGatheringsResponse];
+  'Meetups.List': [ListMeetupsRequest, ListMeetupsResponse];
   /** Mine is List for all tribes of the caller, with only the dates that they organise, go to, may go to or wait for. It returns the first 50. */
-  'Gatherings.Mine': [MyGatheringsRequest, MyGatheringsResponse];
+  'Meetups.Mine': [MyMeetupsRequest, MyMeetupsResponse];
   /**
    * Change changes the fields that are set, for all dates. Only the organiser may do this. More seats go to those who wait, and there
    * cannot be fewer than are taken. If the area or the address changes, all who have answered are told.
    */
-  'Gatherings.Change': [ChangeGatheringRequest, ChangeGatheringResponse];
+  'Meetups.Change': [ChangeMeetupRequest, ChangeMeetupResponse];
   /**
    * Move gives a date another time. It must stay between the dates before and after it. Only the organiser may do this. Answers stay,
    * and all who have answered are told.
    */
-  'Gatherings.Move': [MoveGatheringRequest, MoveGatheringResponse];
+  'Meetups.Move': [MoveMeetupRequest, MoveMeetupResponse];
   /** Cancel calls off one date, or all that are not over, for good. The organiser and moderators may do this. All who have answered are told. */
-  'Gatherings.Cancel': [CancelGatheringRequest, CancelGatheringResponse];
+  'Meetups.Cancel': [CancelMeetupRequest, CancelMeetupResponse];
   /**
    * Answer says whether the caller comes. They must be a member. Whoever wants to go gets seats for themselves and their guests, or else the last place on the
    * waiting list. Nobody overtakes: if the first who waits needs three seats and two are free, these stay free. Whoever asks for more guests
    * than there is room for, or while others wait, is refused and keeps what they have. An answer ends with a block, or if the post is no longer for them.
    * A minor can only go to an address that a moderator or somebody whom they know has given, and who has not posed to them as a minor.
    */
-  'Gatherings.Answer': [AnswerGatheringRequest, AnswerGatheringResponse];
+  'Meetups.Answer': [AnswerMeetupRequest, AnswerMeetupResponse];
   /**
    * People lists who has given an answer, in the order in which they did. The organiser gets all. Other members get only those who are GOING or
    * MAYBE, and who show them their profile; no minors who do not know them, and nobody who is `unlisted`.
    */
-  'Gatherings.People': [GatheringPeopleRequest, GatheringPeopleResponse];
+  'Meetups.People': [MeetupPeopleRequest, MeetupPeopleResponse];
   /** TurnAway takes somebody's seat or their place on the waiting list, and they cannot answer for this date again until it is undone. Only the organiser may do this. */
-  'Gatherings.TurnAway': [TurnAwayRequest, TurnAwayResponse];
+  'Meetups.TurnAway': [TurnAwayRequest, TurnAwayResponse];
   /** CheckIn notes that somebody with a seat has arrived. Only the organiser may do this, from 12 hours before the date until its end. */
-  'Gatherings.CheckIn': [CheckInRequest, CheckInResponse];
-  /** Download returns dates of a gathering as an iCalendar file. It is a copy: to follow changes, use Calendars. */
-  'Gatherings.Download': [DownloadGatheringRequest, DownloadGatheringResponse];
+  'Meetups.CheckIn': [CheckInRequest, CheckInResponse];
+  /** Download returns dates of a meetup as an iCalendar file. It is a copy: to follow changes, use Calendars. */
+  'Meetups.Download': [DownloadMeetupRequest, DownloadMeetupResponse];
   /** Open gives the caller a calendar. If they had this one, it gets a new address, and the old one ends. */
   'Calendars.Open': [OpenCalendarRequest, OpenCalendarResponse];
   /** List returns the caller's calendars. */
@@ -395,18 +395,18 @@ export interface Methods {
    */
   'Posts.View': [ViewPostsRequest, ViewPostsResponse];
   /**
-   * Find returns what has all that the request names, roughly the largest first; with the kind GATHERING, the earliest first. A request
+   * Find returns what has all that the request names, roughly the largest first; with the kind MEETUP, the earliest first. A request
    * that names nothing gets all but pages. Minors find only tribes and channels, and not by area.
    */
   'Discovery.Find': [DiscoverRequest, DiscoverResponse];
   /**
-   * Recommend returns tribes that the caller is not in, their public posts, and gatherings, each with its reason. It is for
+   * Recommend returns tribes that the caller is not in, their public posts, and meetups, each with its reason. It is for
    * adults who have agreed to the purpose "recommendations". It goes by the tags and areas of the caller's tribes and by
    * their interests, and never by their chats or by what they have looked at.
    */
   'Discovery.Recommend': [RecommendRequest, RecommendResponse];
   /**
-   * Dismiss says that something is not to be recommended again. For a tribe that includes its posts and gatherings. The
+   * Dismiss says that something is not to be recommended again. For a tribe that includes its posts and meetups. The
    * latest 500 are kept, until the consent is withdrawn.
    */
   'Discovery.Dismiss': [DismissRecommendedRequest, DismissRecommendedResponse];
@@ -1112,11 +1112,11 @@ export type Query =
   | 'Dialogs.List'
   | 'Dialogs.Sync'
   | 'Notices.List'
-  | 'Gatherings.Get'
-  | 'Gatherings.List'
-  | 'Gatherings.Mine'
-  | 'Gatherings.People'
-  | 'Gatherings.Download'
+  | 'Meetups.Get'
+  | 'Meetups.List'
+  | 'Meetups.Mine'
+  | 'Meetups.People'
+  | 'Meetups.Download'
   | 'Calendars.List'
   | 'Posts.List'
   | 'Posts.OfPerson'
@@ -1245,7 +1245,7 @@ export interface Events {
   Mentioned: Mentioned;
   DirectOpened: DirectOpened;
   ActivityChanged: ActivityChanged;
-  GatheringChanged: GatheringChanged;
+  MeetupChanged: MeetupChanged;
   AttendanceChanged: AttendanceChanged;
   CalendarsChanged: CalendarsChanged;
   PostChanged: PostChanged;
@@ -1441,7 +1441,7 @@ export type RightKind =
   | 'MANAGE_ROLES'
   /**
    * Every member has the following rights, unless they are withheld.
-   * Announce gatherings. It is of no use without SEND.
+   * Announce meetups. It is of no use without SEND.
    */
   | 'ORGANISE'
   /** It is of no use without SEND_PICTURES or SEND_FILMS. */
@@ -2471,7 +2471,7 @@ export interface CreateAlbumRequest {
   readers?: Readers;
   /** All members who read it may add to it. Only in a tribe. */
   shared?: boolean;
-  /** Seq of the post that it belongs to, such as a gathering; 0: none. */
+  /** Seq of the post that it belongs to, such as a meetup; 0: none. */
   about?: number;
 }
 
@@ -2724,7 +2724,7 @@ export type GrantScope =
   | 'TAGS'
   /** Where they are, to a tenth of a degree. */
   | 'AREA'
-  /** The tribes and gatherings that are recommended to them. */
+  /** The tribes and meetups that are recommended to them. */
   | 'RECOMMENDATIONS';
 
 /** A Grant is something that an assistant may read when the user asks it. */
@@ -2796,7 +2796,7 @@ export type AnswerReceiptField =
   | 'QUESTION'
   /** Earlier questions and answers, and texts that were forwarded to the assistant. */
   | 'TALK'
-  /** The texts, links and times of the sources, the dates of gatherings, and the names of their conversations. */
+  /** The texts, links and times of the sources, the dates of meetups, and the names of their conversations. */
   | 'MESSAGES'
   /** First names of those who wrote the sources or are mentioned in them. */
   | 'NAMES'
@@ -3044,7 +3044,7 @@ export type HighlightReason =
   /** During the stretch. The message may be older. */
   | 'PINNED'
   /** It announces one that is not over. */
-  | 'GATHERING'
+  | 'MEETUP'
   | 'POLL'
   /** A question to which nobody has replied. */
   | 'UNANSWERED'
@@ -4216,7 +4216,7 @@ export type PostNoticeWhy =
   /** In the post or in a comment. */
   | 'MENTIONED'
   /**
-   * The post is a gathering for which the user has answered.
+   * The post is a meetup for which the user has answered.
    * They have moved up from the waiting list.
    */
   | 'SEATED'
@@ -4254,7 +4254,7 @@ export interface PostNoticeCause {
 
 /**
  * A PostNotice says that something at a post, or in a tribe, concerns the user. It names nobody: read the post and its comments.
- * There is one for each post, each date of a gathering, and each thing that can happen to a tribe.
+ * There is one for each post, each date of a meetup, and each thing that can happen to a tribe.
  */
 export interface PostNotice {
   /** Of the tribe or the page. */
@@ -4265,7 +4265,7 @@ export interface PostNotice {
   /** Unix milliseconds. */
   at?: number;
   unread?: boolean;
-  /** Of the gathering; 0: it is about none. */
+  /** Of the meetup; 0: it is about none. */
   date?: number;
   /** Seq of the comment in its thread; 0: it is about none. */
   comment?: number;
@@ -4287,7 +4287,7 @@ export type RepetitionEvery =
   | 'WEEKDAY_OF_MONTH';
 
 /**
- * Repetition says how a gathering repeats. Each date begins at the same time on the clocks of its zone, or as much later as these have just
+ * Repetition says how a meetup repeats. Each date begins at the same time on the clocks of its zone, or as much later as these have just
  * been put forward, and lasts as long as the first. The last one must begin within 366 days of the first.
  */
 export interface Repetition {
@@ -4320,14 +4320,14 @@ export interface Attendance {
   arrived?: boolean;
 }
 
-/** A GatheringItem is one date of a gathering as one reader sees it. */
-export interface GatheringItem {
+/** A MeetupItem is one date of a meetup as one reader sees it. */
+export interface MeetupItem {
   conversation_id?: number;
   /** Of the post. */
   seq?: number;
   /** From 1. */
   date?: number;
-  /** How many the gathering has. */
+  /** How many the meetup has. */
   dates?: number;
   /** Its name. */
   tribe?: string;
@@ -4365,13 +4365,13 @@ export interface GatheringItem {
   /** The caller does. */
   organises?: boolean;
   may_cancel?: boolean;
-  /** Grows with each change of the gathering. */
+  /** Grows with each change of the meetup. */
   revision?: number;
   /** Unix milliseconds. */
   changed_at?: number;
 }
 
-export interface CreateGatheringRequest {
+export interface CreateMeetupRequest {
   conversation_id: number;
   request_id?: string;
   /** One line of up to 100 characters. */
@@ -4396,52 +4396,52 @@ export interface CreateGatheringRequest {
   readers?: Readers;
 }
 
-export interface CreateGatheringResponse {
+export interface CreateMeetupResponse {
   seq?: number;
 }
 
-export interface GetGatheringRequest {
+export interface GetMeetupRequest {
   conversation_id: number;
   seq?: number;
   /** 0: the next that is neither over nor called off, or else the last. */
   date?: number;
 }
 
-export interface GetGatheringResponse {
-  gathering?: GatheringItem;
+export interface GetMeetupResponse {
+  meetup?: MeetupItem;
 }
 
-export interface ListGatheringsRequest {
+export interface ListMeetupsRequest {
   conversation_id: number;
   /** From the previous page; empty: the first. */
   cursor?: string;
   /** 20 is the default, and 50 the maximum. */
   limit?: number;
-  /** Only the dates of this gathering, also those that are over; 0: of all. */
+  /** Only the dates of this meetup, also those that are over; 0: of all. */
   seq?: number;
   /** Only those that the caller organises, goes to, may go to or waits for. */
   mine?: boolean;
   /** Also those that have ended lately: within the policy's attendance_life. */
   recent?: boolean;
-  /** Of each gathering only the first date that is neither over nor called off. */
+  /** Of each meetup only the first date that is neither over nor called off. */
   once?: boolean;
 }
 
-/** ListGatheringsResponse is empty for somebody who may read nothing here, as for a conversation that does not exist. */
-export interface ListGatheringsResponse {
-  gatherings?: GatheringItem[];
+/** ListMeetupsResponse is empty for somebody who may read nothing here, as for a conversation that does not exist. */
+export interface ListMeetupsResponse {
+  meetups?: MeetupItem[];
   /** Empty: this is the last page. */
   cursor?: string;
 }
 
-export type MyGatheringsRequest = Record<string, never>;
+export type MyMeetupsRequest = Record<string, never>;
 
-export interface MyGatheringsResponse {
-  gatherings?: GatheringItem[];
+export interface MyMeetupsResponse {
+  meetups?: MeetupItem[];
 }
 
-/** ChangeGatheringRequest has fields of CreateGatheringRequest. An empty text removes what was there. */
-export interface ChangeGatheringRequest {
+/** ChangeMeetupRequest has fields of CreateMeetupRequest. An empty text removes what was there. */
+export interface ChangeMeetupRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
@@ -4454,22 +4454,22 @@ export interface ChangeGatheringRequest {
   guests?: number;
 }
 
-export type ChangeGatheringResponse = Record<string, never>;
+export type ChangeMeetupResponse = Record<string, never>;
 
-export interface MoveGatheringRequest {
+export interface MoveMeetupRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
   /** The default is 1. */
   date?: number;
-  /** As in CreateGatheringRequest, in the zone of the gathering. */
+  /** As in CreateMeetupRequest, in the zone of the meetup. */
   starts?: string;
   ends?: string;
 }
 
-export type MoveGatheringResponse = Record<string, never>;
+export type MoveMeetupResponse = Record<string, never>;
 
-export interface CancelGatheringRequest {
+export interface CancelMeetupRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
@@ -4477,9 +4477,9 @@ export interface CancelGatheringRequest {
   date?: number;
 }
 
-export type CancelGatheringResponse = Record<string, never>;
+export type CancelMeetupResponse = Record<string, never>;
 
-export interface AnswerGatheringRequest {
+export interface AnswerMeetupRequest {
   conversation_id: number;
   request_id?: string;
   seq?: number;
@@ -4493,12 +4493,12 @@ export interface AnswerGatheringRequest {
   unlisted?: boolean;
 }
 
-/** AnswerGatheringResponse says what has become of the answer. It has no code: Get returns that, and the address. */
-export interface AnswerGatheringResponse {
+/** AnswerMeetupResponse says what has become of the answer. It has no code: Get returns that, and the address. */
+export interface AnswerMeetupResponse {
   mine?: Attendance;
 }
 
-export interface GatheringPeopleRequest {
+export interface MeetupPeopleRequest {
   conversation_id: number;
   seq?: number;
   /** The default is 1. */
@@ -4511,8 +4511,8 @@ export interface GatheringPeopleRequest {
   limit?: number;
 }
 
-/** GatheringPeopleResponse may contain fewer people than the limit, or none. Only an empty cursor means that there are no more. */
-export interface GatheringPeopleResponse {
+/** MeetupPeopleResponse may contain fewer people than the limit, or none. Only an empty cursor means that there are no more. */
+export interface MeetupPeopleResponse {
   people?: Attendee[];
   cursor?: string;
 }
@@ -4556,20 +4556,20 @@ export interface CheckInResponse {
   user_id?: string;
 }
 
-export interface DownloadGatheringRequest {
+export interface DownloadMeetupRequest {
   conversation_id: number;
   seq?: number;
   /** 0: all that are not over. */
   date?: number;
 }
 
-export interface DownloadGatheringResponse {
+export interface DownloadMeetupResponse {
   calendar?: string;
 }
 
 export interface OpenCalendarRequest {
   request_id?: string;
-  /** All gatherings of this tribe of the caller's; 0: what Gatherings.Mine lists. */
+  /** All meetups of this tribe of the caller's; 0: what Meetups.Mine lists. */
   tribe_id?: number;
 }
 
@@ -4596,8 +4596,8 @@ export interface CloseCalendarRequest {
 
 export type CloseCalendarResponse = Record<string, never>;
 
-/** GatheringChanged is sent when a gathering was announced, changed or called off, and when one of its dates is over. Get it again. */
-export interface GatheringChanged {
+/** MeetupChanged is sent when a meetup was announced, changed or called off, and when one of its dates is over. Get it again. */
+export interface MeetupChanged {
   /** Seq of the post. */
   seq?: number;
 }
@@ -4733,7 +4733,7 @@ export type DiscoveredKind =
   | 'KIND_UNSPECIFIED'
   | 'TRIBE'
   | 'CHANNEL'
-  | 'GATHERING'
+  | 'MEETUP'
   | 'PAGE'
   /** Posts are only recommended. */
   | 'POST';
@@ -4741,9 +4741,9 @@ export type DiscoveredKind =
 /** Discovered is something that a stranger can find. */
 export interface Discovered {
   kind?: DiscoveredKind;
-  /** Of a gathering or a post: that of its tribe. A page has none. */
+  /** Of a meetup or a post: that of its tribe. A page has none. */
   conversation_id?: number;
-  /** Of a gathering: its title. */
+  /** Of a meetup: its title. */
   name?: string;
   /** Of a tribe or a channel: its first 200 characters. */
   description?: string;
@@ -4751,18 +4751,18 @@ export interface Discovered {
   tags?: string[];
   /** Of a tribe, as in Tribes.Get. */
   cover?: Image;
-  /** An H3 cell: the home of a tribe, the area of a gathering or else the home of its tribe, or the district of a page. */
+  /** An H3 cell: the home of a tribe, the area of a meetup or else the home of its tribe, or the district of a page. */
   area?: string;
   /** Of a tribe or a channel. */
   members?: number;
   join_rule?: JoinRule;
   /** The caller is in the conversation. */
   joined?: boolean;
-  /** Of a post, or of that of a gathering. */
+  /** Of a post, or of that of a meetup. */
   seq?: number;
   post?: PostItem;
   /** Its next date. */
-  gathering?: GatheringItem;
+  meetup?: MeetupItem;
   /** Whose page it is. */
   person?: PersonItem;
 }
@@ -4773,7 +4773,7 @@ export interface DiscoverRequest {
    * hundred words are found, and a single letter finds only itself.
    */
   words?: string;
-  /** A whole tag of a page or a tribe. The tribe's gatherings have it, too. */
+  /** A whole tag of a page or a tribe. The tribe's meetups have it, too. */
   tag?: string;
   /** An H3 cell of resolution 5, about 17 km across, in hexadecimal digits. It finds what is in it or in a cell next to it. */
   district?: string;
@@ -4825,7 +4825,7 @@ export interface Recommended {
 
 export interface DismissRecommendedRequest {
   conversation_id?: number;
-  /** Of a post or a gathering; 0: the tribe. */
+  /** Of a post or a meetup; 0: the tribe. */
   seq?: number;
 }
 

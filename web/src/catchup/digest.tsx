@@ -66,7 +66,7 @@ const icons: Partial<Record<HighlightReason, IconName>> = {
   MENTIONS_YOU: 'at',
   REPLIES_TO_YOU: 'reply',
   PINNED: 'pin',
-  GATHERING: 'event',
+  MEETUP: 'event',
   POLL: 'poll',
   UNANSWERED: 'flag',
   DISCUSSED: 'chats',

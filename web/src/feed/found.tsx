@@ -1,7 +1,7 @@
 // Something that was found or is recommended, as a stranger sees it.
 
 import type { Discovered } from '../api/types.gen.ts';
-import { GatheringRow } from '../gatherings/row.tsx';
+import { MeetupRow } from '../meetups/row.tsx';
 import { Face } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
 import { Mark } from '../look/mark.tsx';
@@ -17,10 +17,10 @@ export const keyOf = (f: Discovered) => f.person?.user_id ?? `${f.conversation_i
 
 export function Found({ what: f }: { what: Discovered }) {
   const { conversation_id: id = 0, person: p, members = 0 } = f;
-  if (f.gathering)
+  if (f.meetup)
     return (
       <div class="card found-event">
-        <GatheringRow item={f.gathering} away />
+        <MeetupRow item={f.meetup} away />
       </div>
     );
   if (f.post) return <Kept conversation={id} seq={f.post.seq!} listed={f.post} away />;

@@ -1,7 +1,7 @@
-// The menus of a gathering: for calendars, and for whoever organises or moderates it.
+// The menus of a meetup: for calendars, and for whoever organises or moderates it.
 
 import { call, type Refused } from '../api/link.ts';
-import type { GatheringItem } from '../api/types.gen.ts';
+import type { MeetupItem } from '../api/types.gen.ts';
 import { openMenu, type placeOf } from '../look/menu.tsx';
 import { confirm } from '../look/sheet.tsx';
 import { post, refusal } from '../store/outbox.ts';
@@ -32,8 +32,8 @@ export function calendarMenu(at: At, back: HTMLElement, { g }: Live) {
 /** A browser has read a file that it was given after so many ms. */
 const saved = 60_000;
 
-const download = ({ conversation_id = 0, seq, title }: GatheringItem, date: number) =>
-  void call('Gatherings.Download', { conversation_id, seq, date }).then(
+const download = ({ conversation_id = 0, seq, title }: MeetupItem, date: number) =>
+  void call('Meetups.Download', { conversation_id, seq, date }).then(
     ({ calendar = '' }) => {
       const href = URL.createObjectURL(new Blob([calendar], { type: 'text/calendar' }));
       Object.assign(document.createElement('a'), { href, download: `${title}.ics` }).click();
@@ -44,13 +44,13 @@ const download = ({ conversation_id = 0, seq, title }: GatheringItem, date: numb
     },
   );
 
-export function gatheringMenu(at: At, back: HTMLElement, live: Live) {
+export function meetupMenu(at: At, back: HTMLElement, live: Live) {
   const { g, renew } = live;
   const { conversation_id = 0, seq, title = '' } = g;
   const [series, form] = [g.dates! > 1, () => import('./form.tsx')];
   const callOff = (question: string, action: string, date: number) =>
     confirm(question, say.callOffSays, action, () => {
-      post('Gatherings.Cancel', { conversation_id, seq, date }).then(renew, () => {}); // The page shows the server's sentence.
+      post('Meetups.Cancel', { conversation_id, seq, date }).then(renew, () => {}); // The page shows the server's sentence.
     });
   const one = series ? say.callOffDate : say.callOff;
   openMenu(

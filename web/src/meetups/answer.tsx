@@ -2,7 +2,7 @@
 
 import { signal, useSignal } from '@preact/signals';
 import { call, type Refused } from '../api/link.ts';
-import type { AnswerGatheringRequest, AttendanceState, GatheringItem } from '../api/types.gen.ts';
+import type { AnswerMeetupRequest, AttendanceState, MeetupItem } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { confirm } from '../look/sheet.tsx';
 import { pending, post, refusal } from '../store/outbox.ts';
@@ -13,11 +13,11 @@ import type { Live } from './card.tsx';
 import { dotted, isFull, isOn, standing } from './row.tsx';
 import { say } from './words.ts';
 
-type Answer = Pick<AnswerGatheringRequest, 'state' | 'guests' | 'unlisted'>;
+type Answer = Pick<AnswerMeetupRequest, 'state' | 'guests' | 'unlisted'>;
 
 const answers = ['GOING', 'MAYBE', 'NOT_GOING'] as const;
 
-/** wished is what the person has chosen for each gathering during this visit. It holds on all its cards, and for its other dates. */
+/** wished is what the person has chosen for each meetup during this visit. It holds on all its cards, and for its other dates. */
 const wished = signal<Readonly<Record<string, Answer>>>({});
 
 /**
@@ -30,7 +30,7 @@ export function Answering({ g, renew, wishes }: Live & { wishes?: boolean }) {
   const wish = wished.value[key] ?? {};
   const sent = useSignal<Answer | undefined>(undefined); // Until the server has said what has become of it.
   const sending =
-    pending('Gatherings.Answer', conversation_id).findLast(
+    pending('Meetups.Answer', conversation_id).findLast(
       ({ request }) => request.seq === seq && request.date === date,
     )?.request ?? sent.value;
   if (!isOn(g) || g.organises) return null;
@@ -54,7 +54,7 @@ export function Answering({ g, renew, wishes }: Live & { wishes?: boolean }) {
   const send = async (change: Answer) => {
     const answer = { state, guests, unlisted, ...change };
     [sent.value, wished.value] = [answer, { ...wished.value, [key]: answer }];
-    await post('Gatherings.Answer', {
+    await post('Meetups.Answer', {
       conversation_id,
       seq,
       date,
@@ -163,7 +163,7 @@ async function join(conversation_id: number, renew: () => Promise<void>) {
   }
 }
 
-export function Ticket({ g }: { g: GatheringItem }) {
+export function Ticket({ g }: { g: MeetupItem }) {
   const { code, guests = 0, arrived } = g.mine ?? {};
   if (!code || !isOn(g)) return null;
   return (

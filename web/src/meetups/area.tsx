@@ -1,4 +1,4 @@
-// The area of a gathering is a cell of the grid, about 1 km across. The point that chooses it, and the reader's own, stay in the browser.
+// The area of a meetup is a cell of the grid, about 1 km across. The point that chooses it, and the reader's own, stay in the browser.
 // It is said in words: without streets a map of one cell shows nothing, and tiles would tell somebody else who looks.
 
 import { useSignal } from '@preact/signals';
@@ -27,7 +27,7 @@ function middle(area: string) {
 
 export const AreaInWords = ({ area }: { area: string }) => <>{say.around(middle(area).join(', '))}</>;
 
-export function GatheringArea({ area }: { area: string }) {
+export function MeetupArea({ area }: { area: string }) {
   const [far, first] = [useSignal(''), useRef<HTMLAnchorElement>(null)];
   useLayoutEffect(() => {
     if (document.activeElement === document.body) first.current!.focus({ preventScroll: true });

@@ -1,4 +1,4 @@
-// Subscribing to gatherings in a calendar program. The address is a secret, so this device does not keep it.
+// Subscribing to meetups in a calendar program. The address is a secret, so this device does not keep it.
 
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
@@ -11,7 +11,7 @@ import { useAsked } from '../tribes/asked.ts';
 import { sentence } from '../tribes/parts.tsx';
 import { say } from './words.ts';
 
-/** subscribe is about all gatherings of a tribe, or with 0 about the person's own. */
+/** subscribe is about all meetups of a tribe, or with 0 about the person's own. */
 export const subscribe = (tribe: number) => openSheet(() => <Subscription tribe_id={tribe} />);
 
 function Subscription({ tribe_id }: { tribe_id: number }) {

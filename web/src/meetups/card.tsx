@@ -1,9 +1,9 @@
-// The card of a gathering: when and where it is, who comes, and the reader's own answer.
+// The card of a meetup: when and where it is, who comes, and the reader's own answer.
 
 import { useSignal, type Signal } from '@preact/signals';
 import { useEffect, useId, useRef } from 'preact/hooks';
 import { call } from '../api/link.ts';
-import type { GatheringItem } from '../api/types.gen.ts';
+import type { MeetupItem } from '../api/types.gen.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
@@ -21,7 +21,7 @@ import { beginning, dayOf, span, spanThere, until, zoneName } from './times.ts';
 import { say } from './words.ts';
 
 export interface Live {
-  g: GatheringItem;
+  g: MeetupItem;
   renew: () => Promise<void>;
 }
 
@@ -31,8 +31,8 @@ function dateIn(conversation: number, seq: number): number {
   return Number(tribe) === conversation && Number(post) === seq && /^\d\d?$/.test(date) ? Number(date) : 0;
 }
 
-/** Gathering stands in its post. `plain` is the text of that, until the server has answered, and if it has no gathering there. */
-export function Gathering({
+/** Meetup stands in its post. `plain` is the text of that, until the server has answered, and if it has no meetup there. */
+export function Meetup({
   conversation: conversation_id,
   seq,
   whole,
@@ -48,7 +48,7 @@ export function Gathering({
   const [{ value: g }, renew] = useAsked(
     async () => {
       const asked = date.current;
-      const get = async (n: number) => (await call('Gatherings.Get', { conversation_id, seq, date: n })).gathering!;
+      const get = async (n: number) => (await call('Meetups.Get', { conversation_id, seq, date: n })).meetup!;
       const got = await get(asked).catch((no) => (asked && !no.passing ? get(0) : Promise.reject(no))); // An address may name a date that there is not.
       if (date.current === asked) date.current = got.date!;
       return got;
@@ -69,7 +69,7 @@ export function Gathering({
         {plain}
       </p>
     );
-  const chosen = (other: GatheringItem) => {
+  const chosen = (other: MeetupItem) => {
     choose(other.date!);
     if (whole) {
       history.replaceState(null, '', toDate(other));
@@ -77,7 +77,7 @@ export function Gathering({
     }
   };
   return (
-    <section class="gathering" aria-label={g.title}>
+    <section class="meetup" aria-label={g.title}>
       <Heading g={g} />
       {g.description && (
         <div>
@@ -97,9 +97,9 @@ export function Gathering({
   );
 }
 
-/** NextGathering is the short card beside the posts. */
-export const NextGathering = ({ g, renew }: Live) => (
-  <section class="card gathering" aria-label={say.next} {...reachable}>
+/** NextMeetup is the short card beside the posts. */
+export const NextMeetup = ({ g, renew }: Live) => (
+  <section class="card meetup" aria-label={say.next} {...reachable}>
     <Heading g={g} linked />
     <Place g={g} brief />
     <Who g={g} renew={renew} />
@@ -107,7 +107,7 @@ export const NextGathering = ({ g, renew }: Live) => (
   </section>
 );
 
-function Heading({ g, linked }: { g: GatheringItem; linked?: boolean }) {
+function Heading({ g, linked }: { g: MeetupItem; linked?: boolean }) {
   const [left, there] = [g.starts_at! - now(), spanThere(g)];
   return (
     <header>
@@ -134,7 +134,7 @@ function Heading({ g, linked }: { g: GatheringItem; linked?: boolean }) {
   );
 }
 
-function Repeats({ g, listed }: { g: GatheringItem; listed: Signal<boolean> }) {
+function Repeats({ g, listed }: { g: MeetupItem; listed: Signal<boolean> }) {
   const { every, interval = 1 } = g.repetition ?? {};
   return (
     <p class="detail">
@@ -160,13 +160,13 @@ function Repeats({ g, listed }: { g: GatheringItem; listed: Signal<boolean> }) {
 }
 
 /** Dates chooses among those of a series. */
-function Dates({ g, choose }: { g: GatheringItem; choose: (other: GatheringItem) => void }) {
+function Dates({ g, choose }: { g: MeetupItem; choose: (other: MeetupItem) => void }) {
   const { conversation_id = 0, seq } = g;
   const [{ value: all }] = useAsked(
     () =>
       everyPage(async (cursor) => {
-        const page = await call('Gatherings.List', { conversation_id, seq, cursor, limit: 50 });
-        return { ...page, items: page.gatherings ?? [] };
+        const page = await call('Meetups.List', { conversation_id, seq, cursor, limit: 50 });
+        return { ...page, items: page.meetups ?? [] };
       }),
     (event) => touches(event, conversation_id, seq),
   );
@@ -203,7 +203,7 @@ function Dates({ g, choose }: { g: GatheringItem; choose: (other: GatheringItem)
   );
 }
 
-function Place({ g, brief }: { g: GatheringItem; brief?: boolean }) {
+function Place({ g, brief }: { g: MeetupItem; brief?: boolean }) {
   const shown = useSignal(false); // The grid is too large to load it unasked.
   const [area, withheld] = [!brief && g.area, g.has_address && !g.address && isOn(g)];
   if (!g.address && !withheld && !area) return null;
@@ -225,7 +225,7 @@ function Place({ g, brief }: { g: GatheringItem; brief?: boolean }) {
           : withheld && <p>{say.addressWithSeat}</p>}
         {area &&
           (shown.value ? (
-            <Lazy key={area} load={() => import('./area.tsx')} what="GatheringArea" props={{ area }} quiet />
+            <Lazy key={area} load={() => import('./area.tsx')} what="MeetupArea" props={{ area }} quiet />
           ) : (
             <button class="further" onClick={show}>
               {say.showArea}
@@ -244,7 +244,7 @@ function Who({ g, renew }: Live) {
   const [{ value: people }, again] = useAsked(
     async () =>
       g.member && going
-        ? ((await call('Gatherings.People', { conversation_id, seq, date, limit: faces.asked })).people ?? [])
+        ? ((await call('Meetups.People', { conversation_id, seq, date, limit: faces.asked })).people ?? [])
         : [],
     () => false,
     [],
@@ -292,7 +292,7 @@ function Who({ g, renew }: Live) {
 const showPeople = (live: Live) => void import('./people.tsx').then((m) => m.showPeople(live));
 
 function Tools({ g, renew }: Live) {
-  const menu = (which: 'calendarMenu' | 'gatheringMenu') => (e: Event) => {
+  const menu = (which: 'calendarMenu' | 'meetupMenu') => (e: Event) => {
     const [at, back] = [placeOf(e), e.currentTarget as HTMLElement];
     void import('./actions.tsx').then((m) => m[which](at, back, { g, renew }));
   };
@@ -313,7 +313,7 @@ function Tools({ g, renew }: Live) {
         </button>
       )}
       {changes && (
-        <button class="button little" aria-haspopup="menu" onClick={menu('gatheringMenu')}>
+        <button class="button little" aria-haspopup="menu" onClick={menu('meetupMenu')}>
           <Icon name="settings" small />
           <span class="roomy-word">{say.manage}</span>
         </button>

@@ -1,21 +1,21 @@
-// What other screens need to know about gatherings before they load the screens of these.
+// What other screens need to know about meetups before they load the screens of these.
 
 import { call } from '../api/link.ts';
-import type { GatheringItem } from '../api/types.gen.ts';
+import type { MeetupItem } from '../api/types.gen.ts';
 import { toTribe } from '../route.ts';
 import type { Heard } from '../store/sync.ts';
 import { shifts, useAsked } from '../tribes/asked.ts';
 
-/** toDate is the address of the post of a gathering, with one of its dates chosen. */
-export const toDate = ({ conversation_id = 0, seq = 0, date = 0, dates }: GatheringItem) =>
+/** toDate is the address of the post of a meetup, with one of its dates chosen. */
+export const toDate = ({ conversation_id = 0, seq = 0, date = 0, dates }: MeetupItem) =>
   date && dates !== 1 ? toTribe(conversation_id, seq, date) : toTribe(conversation_id, seq);
 
-/** touches says whether an event may change a gathering, or without `seq` any of a tribe. */
+/** touches says whether an event may change a meetup, or without `seq` any of a tribe. */
 export function touches(event: Heard, conversation: number | undefined, seq?: number): boolean {
   if (shifts(event, conversation)) return true;
   if (
     event.conversation !== conversation ||
-    !['GatheringChanged', 'AttendanceChanged', 'PostChanged', 'MessageRevoked'].includes(event.type)
+    !['MeetupChanged', 'AttendanceChanged', 'PostChanged', 'MessageRevoked'].includes(event.type)
   )
     return false;
   return !seq || (event as { body: { seq?: number } }).body.seq === seq;
@@ -24,12 +24,12 @@ export function touches(event: Heard, conversation: number | undefined, seq?: nu
 /** So many stand beside the posts: the next one, and those after it. */
 const beside = 4;
 
-/** useComing returns the next gatherings of a tribe. What happens to other posts makes nobody ask. */
+/** useComing returns the next meetups of a tribe. What happens to other posts makes nobody ask. */
 export function useComing(conversation_id: number) {
   const [coming, renew] = useAsked(
-    async () => (await call('Gatherings.List', { conversation_id, once: true, limit: beside })).gatherings ?? [],
+    async () => (await call('Meetups.List', { conversation_id, once: true, limit: beside })).meetups ?? [],
     (event): boolean =>
-      event.type === 'GatheringChanged' || shifts(event, conversation_id)
+      event.type === 'MeetupChanged' || shifts(event, conversation_id)
         ? touches(event, conversation_id)
         : Boolean(coming.value?.some((g) => touches(event, conversation_id, g.seq))),
   );

@@ -1,10 +1,10 @@
-// Announcing a gathering, changing it, and moving one of its dates. What was typed stays until the server has taken it.
+// Announcing a meetup, changing it, and moving one of its dates. What was typed stays until the server has taken it.
 
 import { signal, useSignal, type Signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { open } from '../api/link.ts';
-import type { GatheringItem, Readers, RepetitionEvery } from '../api/types.gen.ts';
+import type { MeetupItem, Readers, RepetitionEvery } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { Choice, Name } from '../look/rows.tsx';
@@ -20,7 +20,7 @@ import { Audience, complete } from '../tribes/write.tsx';
 import type { Live } from './card.tsx';
 import { day, knows, ownZone, startingAt, wall, zoneName, type Walls } from './times.ts';
 import { say } from './words.ts';
-import './gatherings.css';
+import './meetups.css';
 
 /** What the server takes. */
 const longest = { title: 100, description: 1000, address: 300 };
@@ -37,7 +37,7 @@ const fieldsOf = ({
   address = '',
   seats,
   guests = 0,
-}: GatheringItem = {}) => ({ title, description, area, address, seats: seats ? `${seats}` : '', guests, point: '' });
+}: MeetupItem = {}) => ({ title, description, area, address, seats: seats ? `${seats}` : '', guests, point: '' });
 type Fields = ReturnType<typeof fieldsOf>;
 
 interface Plan extends Fields, Walls {
@@ -83,7 +83,7 @@ export function announce(conversation_id: number) {
   const create = async () => {
     const { starts, ends, zone, every, interval, times, readers } = plan.value;
     const repetition = every === 'EVERY_UNSPECIFIED' ? undefined : { every, interval, times: Number(times) };
-    const announced = post('Gatherings.Create', {
+    const announced = post('Meetups.Create', {
       conversation_id,
       ...(await told(plan.value)),
       starts,
@@ -126,7 +126,7 @@ export function change({ g, renew }: Live) {
     const [before, after] = [await told(fieldsOf(g)), await told(fields.value)];
     const changed = Object.entries(after).filter(([key, value]) => value !== before[key as keyof typeof before]);
     if (changed.length)
-      await post('Gatherings.Change', {
+      await post('Meetups.Change', {
         conversation_id: g.conversation_id!,
         seq: g.seq,
         ...Object.fromEntries(changed),
@@ -147,7 +147,7 @@ export function change({ g, renew }: Live) {
 export function move({ g: { conversation_id = 0, seq, date, zone = 'UTC', starts_at = 0, ends_at = 0 }, renew }: Live) {
   const old = knows(zone) ? { starts: wall(starts_at, zone), ends: wall(ends_at, zone) } : { starts: '', ends: '' };
   const times = signal(old);
-  const save = () => post('Gatherings.Move', { conversation_id, seq, date, ...times.value }).then(renew);
+  const save = () => post('Meetups.Move', { conversation_id, seq, date, ...times.value }).then(renew);
   openSheet(() => (
     <Form
       title={say.move}

@@ -1,9 +1,9 @@
-// Gatherings among other things: beside the posts of a tribe, in its part "Events", and in the person's own list.
+// Meetups among other things: beside the posts of a tribe, in its part "Events", and in the person's own list.
 
 import { useSignal } from '@preact/signals';
 import { Fragment, type ComponentChildren } from 'preact';
 import { call, open } from '../api/link.ts';
-import type { GatheringItem } from '../api/types.gen.ts';
+import type { MeetupItem } from '../api/types.gen.ts';
 import { Icon } from '../look/icons.tsx';
 import { toTribe } from '../route.ts';
 import { serverNow } from '../store/time.ts';
@@ -11,13 +11,13 @@ import { format, t } from '../text/all.ts';
 import { unhidden } from '../tribes/activity.ts';
 import { useAsked, useListed } from '../tribes/asked.ts';
 import { Nothing, type Rights } from '../tribes/parts.tsx';
-import { NextGathering } from './card.tsx';
+import { NextMeetup } from './card.tsx';
 import { touches } from './coming.ts';
-import { GatheringRow, isOver, keyOf } from './row.tsx';
+import { MeetupRow, isOver, keyOf } from './row.tsx';
 import { say } from './words.ts';
 
 interface Coming {
-  coming: readonly GatheringItem[];
+  coming: readonly MeetupItem[];
   renew: () => Promise<void>;
 }
 
@@ -25,7 +25,7 @@ export function Beside({ coming: [next, ...rest], renew }: Coming) {
   return (
     next && (
       <>
-        <NextGathering key={keyOf(next)} g={next} renew={renew} />
+        <NextMeetup key={keyOf(next)} g={next} renew={renew} />
         {rest.length > 0 && (
           <section aria-label={say.later}>
             <header class="head">
@@ -35,7 +35,7 @@ export function Beside({ coming: [next, ...rest], renew }: Coming) {
             <ul class="afterwards">
               {rest.map((g) => (
                 <li key={keyOf(g)}>
-                  <GatheringRow item={g} brief />
+                  <MeetupRow item={g} brief />
                 </li>
               ))}
             </ul>
@@ -47,9 +47,9 @@ export function Beside({ coming: [next, ...rest], renew }: Coming) {
 }
 
 /** UpNext stands above the posts where there is no room beside them. */
-export const UpNext = ({ item }: { item: GatheringItem }) => (
+export const UpNext = ({ item }: { item: MeetupItem }) => (
   <section class="card up-next" aria-label={say.next}>
-    <GatheringRow item={item} />
+    <MeetupRow item={item} />
   </section>
 );
 
@@ -116,8 +116,8 @@ export function TribeEvents({
 
 function Ahead({ conversation: conversation_id, says }: { conversation: number; says?: string }) {
   const { list, more } = useListed(
-    (cursor) => call('Gatherings.List', { conversation_id, cursor }),
-    (r) => r.gatherings,
+    (cursor) => call('Meetups.List', { conversation_id, cursor }),
+    (r) => r.meetups,
     (event) => touches(event, conversation_id),
     keyOf,
   );
@@ -142,10 +142,10 @@ const [mostPages, longestPage] = [10, 50];
 function Recent({ conversation: conversation_id }: { conversation: number }) {
   const [{ value: all }] = useAsked(
     async () => {
-      const got: GatheringItem[] = [];
+      const got: MeetupItem[] = [];
       for (let [cursor, pages] = ['', 0]; pages < mostPages; pages++) {
-        const page = await call('Gatherings.List', { conversation_id, recent: true, cursor, limit: longestPage });
-        got.push(...(page.gatherings ?? []));
+        const page = await call('Meetups.List', { conversation_id, recent: true, cursor, limit: longestPage });
+        got.push(...(page.meetups ?? []));
         cursor = page.cursor ?? '';
         if (!cursor || (got.at(-1)?.starts_at ?? 0) > serverNow()) break;
       }
@@ -163,7 +163,7 @@ function Recent({ conversation: conversation_id }: { conversation: number }) {
 
 export function MyEvents() {
   const [{ value: all }] = useAsked(
-    async () => (await call('Gatherings.Mine', {})).gatherings ?? [],
+    async () => (await call('Meetups.Mine', {})).meetups ?? [],
     (event) => event.type === 'ActivityChanged' || event.type === 'DialogLeft' || touches(event, event.conversation),
   );
   return (
@@ -185,7 +185,7 @@ function Agenda({
   away,
   children,
 }: {
-  all: readonly GatheringItem[] | null | undefined;
+  all: readonly MeetupItem[] | null | undefined;
   away?: boolean;
   children: ComponentChildren;
 }) {
@@ -201,7 +201,7 @@ function Agenda({
           <ul class="card agenda">
             {dates.map((g) => (
               <li key={keyOf(g)}>
-                <GatheringRow item={g} away={away} top="weekday" />
+                <MeetupRow item={g} away={away} top="weekday" />
               </li>
             ))}
           </ul>

@@ -1,4 +1,4 @@
-// A gathering where something else speaks of it: a notice in the list of activity, or a link in a chat. Neither has a copy, so it is asked for.
+// A meetup where something else speaks of it: a notice in the list of activity, or a link in a chat. Neither has a copy, so it is asked for.
 
 import { call } from '../api/link.ts';
 import type { PostNotice } from '../api/types.gen.ts';
@@ -13,16 +13,16 @@ import { dotted, isOn, Leaf, standing } from './row.tsx';
 import { beginning, span } from './times.ts';
 import { say } from './words.ts';
 
-const useGathering = (conversation_id: number, seq: number, date?: number) =>
+const useMeetup = (conversation_id: number, seq: number, date?: number) =>
   useAsked(
-    async () => (await call('Gatherings.Get', { conversation_id, seq, date })).gathering!,
+    async () => (await call('Meetups.Get', { conversation_id, seq, date })).meetup!,
     (event) => touches(event, conversation_id, seq),
   )[0].value;
 
-/** GatheringNotice leads to its date or, if the post is gone, to the other gatherings of the tribe. */
-export function GatheringNotice({ notice, title }: { notice: PostNotice; title: string }) {
+/** MeetupNotice leads to its date or, if the post is gone, to the other meetups of the tribe. */
+export function MeetupNotice({ notice, title }: { notice: PostNotice; title: string }) {
   const { conversation_id = 0, seq = 0, date, at = 0, unread } = notice;
-  const g = useGathering(conversation_id, seq, date);
+  const g = useMeetup(conversation_id, seq, date);
   const seen = () => {
     if (g === null && unread) void activity.does('Notices.MarkSeen', { conversation_id, seq }).catch(() => {});
   }; // An open post does this itself.
@@ -50,8 +50,8 @@ export function GatheringNotice({ notice, title }: { notice: PostNotice; title: 
   );
 }
 
-export function SharedGathering({ conversation, seq, plain }: { conversation: number; seq: number; plain: string }) {
-  const g = useGathering(conversation, seq);
+export function SharedMeetup({ conversation, seq, plain }: { conversation: number; seq: number; plain: string }) {
+  const g = useMeetup(conversation, seq);
   return g === undefined ? null : (
     <a class="handed" href={toTribe(conversation, seq)} tabIndex={-1}>
       {g && <Leaf of={g} lit />}

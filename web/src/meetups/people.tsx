@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 import { call, open, type Refused } from '../api/link.ts';
-import type { Attendee, CheckInRequest, GatheringItem } from '../api/types.gen.ts';
+import type { Attendee, CheckInRequest, MeetupItem } from '../api/types.gen.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
 import { openSheet, Sheet } from '../look/sheet.tsx';
@@ -26,7 +26,7 @@ const counts = { GOING: 'going', WAITING: 'waiting', MAYBE: 'maybe' } as const;
 type State = keyof typeof counts | 'TURNED_AWAY';
 
 /** counted is how many have a state. Those who were turned away are only listed. */
-const counted = (g: GatheringItem, state: State) => (state === 'TURNED_AWAY' ? undefined : (g[counts[state]] ?? 0));
+const counted = (g: MeetupItem, state: State) => (state === 'TURNED_AWAY' ? undefined : (g[counts[state]] ?? 0));
 
 /** Deed is how the organiser does something here: it is said in the sheet, which hides what the page says. */
 type Deed = (work: Promise<Outcome | void>) => Promise<boolean>;
@@ -40,7 +40,7 @@ export const showPeople = (live: Live) => openSheet(() => <People {...live} />);
 function People({ g: first, renew }: Live) {
   const { conversation_id = 0, seq, date } = first;
   const [known, again] = useAsked(
-    async () => (await call('Gatherings.Get', { conversation_id, seq, date })).gathering!,
+    async () => (await call('Meetups.Get', { conversation_id, seq, date })).meetup!,
     (event) => touches(event, conversation_id, seq),
   );
   const g = known.value ?? first;
@@ -48,7 +48,7 @@ function People({ g: first, renew }: Live) {
     async () =>
       Boolean(
         first.organises &&
-          (await call('Gatherings.People', { conversation_id, seq, date, state: 'TURNED_AWAY', limit: 1 })).people
+          (await call('Meetups.People', { conversation_id, seq, date, state: 'TURNED_AWAY', limit: 1 })).people
             ?.length,
       ),
     (event) => touches(event, conversation_id, seq),
@@ -111,13 +111,13 @@ function People({ g: first, renew }: Live) {
   );
 }
 
-const checksIn = (g: GatheringItem) => g.organises && isOn(g) && now() >= g.starts_at! - early;
+const checksIn = (g: MeetupItem) => g.organises && isOn(g) && now() >= g.starts_at! - early;
 
 async function checkIn(
-  { conversation_id = 0, seq, date }: GatheringItem,
+  { conversation_id = 0, seq, date }: MeetupItem,
   whom: Pick<CheckInRequest, 'code' | 'user_id'>,
 ): Promise<Outcome> {
-  const { user_id = '', guests = 0, again } = await post('Gatherings.CheckIn', { conversation_id, seq, date, ...whom });
+  const { user_id = '', guests = 0, again } = await post('Meetups.CheckIn', { conversation_id, seq, date, ...whom });
   return {
     warn: again,
     says: () =>
@@ -127,7 +127,7 @@ async function checkIn(
   };
 }
 
-function ByCode({ g, does }: { g: GatheringItem; does: Deed }) {
+function ByCode({ g, does }: { g: MeetupItem; does: Deed }) {
   const [code, busy] = [useSignal(''), useRef(false)];
   const submit = async (e: Event) => {
     e.preventDefault();
@@ -161,10 +161,10 @@ function ByCode({ g, does }: { g: GatheringItem; does: Deed }) {
   );
 }
 
-function List({ g, state, does }: { g: GatheringItem; state: State; does: Deed }) {
+function List({ g, state, does }: { g: MeetupItem; state: State; does: Deed }) {
   const { conversation_id = 0, seq, date } = g;
   const { list, again, more } = useListed(
-    (cursor) => call('Gatherings.People', { conversation_id, seq, date, state, cursor, limit: 100 }),
+    (cursor) => call('Meetups.People', { conversation_id, seq, date, state, cursor, limit: 100 }),
     (r) => r.people,
     (event) => touches(event, conversation_id, seq),
     (p) => p.user_id,
@@ -216,7 +216,7 @@ function Row({
   place,
   does,
 }: {
-  g: GatheringItem;
+  g: MeetupItem;
   of: Attendee;
   state: State;
   place: number;
@@ -234,7 +234,7 @@ function Row({
   };
   const turnAway = (undo: boolean) =>
     act(async () => {
-      await post('Gatherings.TurnAway', {
+      await post('Meetups.TurnAway', {
         conversation_id: g.conversation_id!,
         seq: g.seq,
         date: g.date,

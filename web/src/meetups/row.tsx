@@ -1,13 +1,13 @@
-// A date of a gathering in one row, and the parts that larger views share with it.
+// A date of a meetup in one row, and the parts that larger views share with it.
 
 import { signal } from '@preact/signals';
-import type { GatheringItem } from '../api/types.gen.ts';
+import type { MeetupItem } from '../api/types.gen.ts';
 import { onDevice, serverNow } from '../store/time.ts';
 import { format } from '../text/all.ts';
 import { toDate } from './coming.ts';
 import { beginning, day, minute, span } from './times.ts';
 import { say } from './words.ts';
-import './gatherings.css';
+import './meetups.css';
 
 let timer = 0;
 const ticks = signal(0, {
@@ -30,19 +30,19 @@ export function now() {
   return serverNow();
 }
 
-export const isOver = (g: GatheringItem) => g.ends_at! <= now();
-export const isOn = (g: GatheringItem) => !g.cancelled && !isOver(g);
+export const isOver = (g: MeetupItem) => g.ends_at! <= now();
+export const isOn = (g: MeetupItem) => !g.cancelled && !isOver(g);
 
 /** isFull says whether somebody with so many guests must wait. They also must while seats are kept for the first who waits: nobody overtakes. */
-export const isFull = ({ seats = 0, going = 0, waiting = 0 }: GatheringItem, guests = 0) =>
+export const isFull = ({ seats = 0, going = 0, waiting = 0 }: MeetupItem, guests = 0) =>
   seats > 0 && (going + guests >= seats || waiting > 0);
 
-export const keyOf = (g: GatheringItem) => `${g.conversation_id} ${g.seq} ${g.date}`;
+export const keyOf = (g: MeetupItem) => `${g.conversation_id} ${g.seq} ${g.date}`;
 
 export const dotted = (...parts: unknown[]) => parts.filter(Boolean).join(' · ');
 
 /** Leaf is a leaf of a calendar. Within the coming week it has the weekday, otherwise the month. The date is written beside it, too. */
-export function Leaf({ of: g, lit, top }: { of: GatheringItem; lit?: boolean; top?: 'weekday' | 'month' }) {
+export function Leaf({ of: g, lit, top }: { of: MeetupItem; lit?: boolean; top?: 'weekday' | 'month' }) {
   const at = g.starts_at!;
   const above = top ?? (!isOver(g) && at - now() < 6 * day ? 'weekday' : 'month');
   return (
@@ -54,11 +54,11 @@ export function Leaf({ of: g, lit, top }: { of: GatheringItem; lit?: boolean; to
 }
 
 /** room says how many seats are left, if they are limited. */
-export const room = (g: GatheringItem) =>
+export const room = (g: MeetupItem) =>
   isFull(g) ? say.full : g.seats ? say.seatsLeft(g.seats - (g.going ?? 0)) : '';
 
 /** standing is what matters most to this reader about a date. */
-export function standing(g: GatheringItem): string {
+export function standing(g: MeetupItem): string {
   const { going = 0, mine: { state, place = 0 } = {} } = g;
   if (g.cancelled) return say.calledOff;
   if (isOver(g)) return dotted(say.over, going && say.went(going));
@@ -69,14 +69,14 @@ export function standing(g: GatheringItem): string {
 }
 
 interface Shown {
-  item: GatheringItem;
+  item: MeetupItem;
   away?: boolean; // It stands among those of other tribes, so it says where it is from.
   brief?: boolean; // There is room for two lines only.
   top?: 'weekday';
 }
 
-/** GatheringRow leads to its date. It asks the server nothing, so a list may have many. */
-export function GatheringRow({ item: g, away, brief, top }: Shown) {
+/** MeetupRow leads to its date. It asks the server nothing, so a list may have many. */
+export function MeetupRow({ item: g, away, brief, top }: Shown) {
   return (
     <a class={brief ? 'dated' : 'dated roomy'} href={toDate(g)}>
       <Leaf of={g} top={top} lit={!brief && (g.organises || g.mine?.state === 'GOING')} />

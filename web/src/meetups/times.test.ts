@@ -29,7 +29,7 @@ test('a span names its second day, and a year that is far away', () => {
   );
 });
 
-test('the time at the gathering is said only if its clocks differ, and its day only if that does', () => {
+test('the time at the meetup is said only if its clocks differ, and its day only if that does', () => {
   const evening = inBerlin('2027-03-14T18:30', '2027-03-14T20:00');
   expect(spanThere(evening, 'Europe/Paris')).toBeUndefined();
   expect(spanThere(evening, 'Europe/London')).toBe('19:30 – 21:00');

@@ -1,4 +1,4 @@
-// When a gathering is, in words. A wall time is what the clocks of a zone show, as in "2027-03-14T19:30". Only the server turns one
+// When a meetup is, in words. A wall time is what the clocks of a zone show, as in "2027-03-14T19:30". Only the server turns one
 // into a moment, so that one place decides about the hours that clocks skip or show twice.
 
 import { serverNow } from '../store/time.ts';
@@ -66,7 +66,7 @@ interface Timed {
 /** dayOf has the year if it is more than half a year away. */
 export function dayOf(at: number, timeZone = ownZone()): string {
   const year = Math.abs(at - serverNow()) > 183 * day ? 'numeric' : undefined;
-  return format(at, `gathering ${timeZone} ${year}`, {
+  return format(at, `meetup ${timeZone} ${year}`, {
     timeZone,
     weekday: 'short',
     day: 'numeric',
@@ -86,7 +86,7 @@ export function span({ starts_at = 0, ends_at = 0 }: Timed, zone = ownZone(), da
   return `${(dated ? beginning : clock)(starts_at, zone)} – ${(oneDay ? clock : beginning)(ends_at, zone)}`;
 }
 
-/** spanThere is the span on the clocks of the gathering, if these show something else than the reader's. */
+/** spanThere is the span on the clocks of the meetup, if these show something else than the reader's. */
 export function spanThere(g: Timed, own = ownZone()): string | undefined {
   const { starts_at = 0, ends_at = 0, zone = 'UTC' } = g;
   if (!knows(zone) || [starts_at, ends_at].every((at) => wall(at, zone) === wall(at, own))) return undefined;

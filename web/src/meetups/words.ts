@@ -1,4 +1,4 @@
-// The words of gatherings. They are loaded with these screens, in the language of the page.
+// The words of meetups. They are loaded with these screens, in the language of the page.
 
 import { wordsFrom } from '../text/load.ts';
 import type { Words } from './text/en.ts';

@@ -15,7 +15,7 @@ export function wholeGist(message: MessageSent | undefined): string {
   if (message.revoked) return t.deleted;
   const c = message.content;
   if (!c) return t.cannotSee;
-  if (gatheringOf(message)) return `${t.event}: ${gatheringOf(message)}`;
+  if (meetupOf(message)) return `${t.event}: ${meetupOf(message)}`;
   if (message.generated?.notice) return t.noAnswer; // The server's sentence is English, and may be about self-harm.
   if (message.generated) return c.text?.text?.replace(/\*\*|#{2,6} | ?\[\d+\]/g, '').replaceAll('\n', ' ') ?? '';
   if (c.text) return pollOf(message) ? `${t.poll}: ${pollOf(message)}` : (c.text.text?.replaceAll('\n', ' ') ?? '');
@@ -44,9 +44,9 @@ export function wholeGist(message: MessageSent | undefined): string {
   return t.newer;
 }
 
-/** pollOf returns the question of a poll, and gatheringOf the title of a gathering. */
+/** pollOf returns the question of a poll, and meetupOf the title of a meetup. */
 export const pollOf = (message: MessageSent) => covered(message, 'poll');
-export const gatheringOf = (message: MessageSent) => covered(message, 'gathering');
+export const meetupOf = (message: MessageSent) => covered(message, 'meetup');
 
 /** covered is the text under an entity of a type. */
 function covered(message: MessageSent, type: string): string | undefined {

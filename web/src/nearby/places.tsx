@@ -55,7 +55,7 @@ export function useAround(area: string | undefined, wide: boolean): Around {
       });
       const from = typeof origin === 'string' ? grid.middleOf(origin) : origin;
       let partial = false;
-      const directory = (kind: 'TRIBE' | 'GATHERING') =>
+      const directory = (kind: 'TRIBE' | 'MEETUP') =>
         listed(pages.value, grid.middleOf, async (cursor) => {
           const page =
             known.get(kind + cursor) ??
@@ -70,7 +70,7 @@ export function useAround(area: string | undefined, wide: boolean): Around {
       );
       const all = joined(
         from,
-        await Promise.all([places, ...(wide ? [directory('TRIBE'), directory('GATHERING')] : [])]),
+        await Promise.all([places, ...(wide ? [directory('TRIBE'), directory('MEETUP')] : [])]),
       );
       return { from, ...all, partial };
     };

@@ -57,7 +57,7 @@ export async function listed(
     found.push(...(page.found ?? []));
     cursor = page.cursor ?? '';
   } while (cursor && --pages > 0);
-  const places = found.flatMap(({ conversation_id, seq, name, members, area, gathering }): Spot[] =>
+  const places = found.flatMap(({ conversation_id, seq, name, members, area, meetup }): Spot[] =>
     area
       ? [
           {
@@ -66,7 +66,7 @@ export async function listed(
             seq,
             name,
             members,
-            starts_at: gathering?.starts_at,
+            starts_at: meetup?.starts_at,
             ...middleOf(area),
             within: radii[area[1]!],
           },

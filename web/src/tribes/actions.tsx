@@ -7,7 +7,7 @@ import { openRemind } from '../catchup/own.ts';
 import { openMenu, type Item, type placeOf } from '../look/menu.tsx';
 import { Radio } from '../look/rows.tsx';
 import { closeSheet, confirm, openSheet, Sheet } from '../look/sheet.tsx';
-import { gatheringOf } from '../messages/gist.ts';
+import { meetupOf } from '../messages/gist.ts';
 import { stillEditable } from '../messages/limits.ts';
 import { isPinned, setPinned } from '../messages/pins.tsx';
 import { isOver, isPoll, pollNow } from '../messages/polls.ts';
@@ -49,7 +49,7 @@ export function postMenu(at: At, back: HTMLElement, item: PostItem, rights: Righ
     !item.forwarded &&
     stillEditable(item.at!) &&
     !isPoll({ content }) &&
-    !gatheringOf({ content }) &&
+    !meetupOf({ content }) &&
     !isAlbum(content) &&
     Boolean(content?.post ?? content?.text ?? takesCaption(content));
   const writing = () => import('./write.tsx');

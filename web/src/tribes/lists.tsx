@@ -47,7 +47,7 @@ export function OwnList({ list }: { list: List }) {
   );
 }
 
-const Events = () => <Lazy load={() => import('../gatherings/lists.tsx')} what="MyEvents" />;
+const Events = () => <Lazy load={() => import('../meetups/lists.tsx')} what="MyEvents" />;
 
 /** So many are shown at first, and so many more at each tap. */
 const page = 20;
@@ -142,7 +142,7 @@ function Notice({ notice }: { notice: PostNotice }) {
     );
   return (
     <li>
-      <Lazy load={() => import('../gatherings/mentioned.tsx')} what="GatheringNotice" props={{ notice, title }} quiet />
+      <Lazy load={() => import('../meetups/mentioned.tsx')} what="MeetupNotice" props={{ notice, title }} quiet />
       {dot}
     </li>
   );

@@ -60,7 +60,7 @@ export function TribePart({ part, ...props }: Props & { part: Part }) {
 
 const Events = ({ tribe }: Props) => (
   <Lazy
-    load={() => import('../gatherings/lists.tsx')}
+    load={() => import('../meetups/lists.tsx')}
     what="TribeEvents"
     props={{ conversation: tribe.conversation_id, rights: tribe.rights, member: Boolean(tribe.role) }}
   />

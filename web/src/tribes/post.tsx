@@ -12,7 +12,7 @@ import { Icon, type IconName } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
 import { Mark } from '../look/mark.tsx';
 import { placeOf } from '../look/menu.tsx';
-import { gatheringOf, gist, label } from '../messages/gist.ts';
+import { meetupOf, gist, label } from '../messages/gist.ts';
 import { Origin } from '../messages/origin.tsx';
 import { hostOf } from '../messages/parts.ts';
 import { Poll } from '../messages/poll.tsx';
@@ -115,7 +115,7 @@ export function Post({ item, renew, rights, pinned, away, looked, children }: Sh
       <Origin of={item} />
       <Body item={edit ? { ...item, content: edit.request.content } : item} whole={Boolean(children)} />
       <Translation under={conversation_id} item={item} />
-      {children && gatheringOf(item) && (
+      {children && meetupOf(item) && (
         <Lazy load={() => import('../albums/shelf.tsx')} what="AlbumsAbout" props={{ item, rights }} quiet />
       )}
       <footer>
@@ -225,7 +225,7 @@ function Author({ item, children }: { item: PostItem; children?: ComponentChildr
 }
 
 const gallery = () => import('./gallery.tsx');
-const gathering = () => import('../gatherings/card.tsx');
+const meetup = () => import('../meetups/card.tsx');
 
 /** Body is what a post or a comment says. Without `whole` a long text ends after a few lines. */
 export function Body({
@@ -251,10 +251,10 @@ export function Body({
       </Folded>
     );
   if (isPoll(message.body)) return <Poll dialog={dialog(conversation) ?? { conversation_id }} message={message} />;
-  if (!inside && gatheringOf({ content }))
+  if (!inside && meetupOf({ content }))
     return (
       <div class="to-gather">
-        <Lazy load={gathering} what="Gathering" props={{ conversation, seq, whole, plain: text.text! }} />
+        <Lazy load={meetup} what="Meetup" props={{ conversation, seq, whole, plain: text.text! }} />
       </div>
     );
   if (isAlbum(content))

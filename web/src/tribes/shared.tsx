@@ -6,7 +6,7 @@ import { useFile } from '../files/fetch.ts';
 import { PersonFace } from '../look/face.tsx';
 import { Icon } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
-import { gatheringOf, gist } from '../messages/gist.ts';
+import { meetupOf, gist } from '../messages/gist.ts';
 import { Origin } from '../messages/origin.tsx';
 import { toPost } from './parts.tsx';
 import { authorOf, usePost } from './post.tsx';
@@ -26,11 +26,11 @@ export function SharedPost({ conversation_id = 0, seq = 0 }: Address) {
         </span>
       </p>
     ) : null;
-  if (gatheringOf(item))
+  if (meetupOf(item))
     return (
       <Lazy
-        load={() => import('../gatherings/mentioned.tsx')}
-        what="SharedGathering"
+        load={() => import('../meetups/mentioned.tsx')}
+        what="SharedMeetup"
         props={{ conversation: conversation_id, seq, plain: gist(item) }}
         quiet
       />

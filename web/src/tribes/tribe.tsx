@@ -3,7 +3,7 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { call, open } from '../api/link.ts';
 import type { GetTribeResponse, RightKind, TribeGroupCard } from '../api/types.gen.ts';
-import { useComing } from '../gatherings/coming.ts';
+import { useComing } from '../meetups/coming.ts';
 import { invitations } from '../groups/invitations.ts';
 import { Icon, type IconName } from '../look/icons.tsx';
 import { Lazy } from '../look/lazy.tsx';
@@ -58,7 +58,7 @@ async function ask(conversation_id: number): Promise<Known> {
 const changes = ['TribeGroupsChanged', 'ReportsChanged', 'JoinRequestsChanged'];
 const albums = () => import('../albums/shelf.tsx');
 const manage = () => import('./manage.tsx');
-const events = () => import('../gatherings/lists.tsx');
+const events = () => import('../meetups/lists.tsx');
 
 export function Tribe({ conversation, part, tag }: { conversation: number; part: string; tag?: string }) {
   const [{ value: tribe }, renew] = useAsked(

@@ -1,6 +1,6 @@
 // The screen of tribes: on the left the person's tribes, or the one that is open; on the right what they have chosen.
 //
-// After #/t come: <id>, <id>/<seq of a post>, <id>/<seq>/<date of its gathering>, <id>/<part>, <id>/members/requests, <id>/tag/<hashtag>, of/<user id>/<hashtag>, or one of the person's own lists.
+// After #/t come: <id>, <id>/<seq of a post>, <id>/<seq>/<date of its meetup>, <id>/<part>, <id>/members/requests, <id>/tag/<hashtag>, of/<user id>/<hashtag>, or one of the person's own lists.
 // Or: feed, feed/<id>/<seq of a post>, discover/<tag>, recommended, all. With nothing, it is the feed.
 // Any address of a post can end with comment/<seq>.
 

@@ -167,7 +167,7 @@ function Prompt({ dialog: d, rights }: { dialog: Dialog; rights: Rights }) {
           class="icon"
           aria-label={say.newEvent}
           title={say.newEvent}
-          onClick={() => void import('../gatherings/form.tsx').then((m) => m.announce(d.conversation_id!))}
+          onClick={() => void import('../meetups/form.tsx').then((m) => m.announce(d.conversation_id!))}
         >
           <Icon name="event" />
         </button>

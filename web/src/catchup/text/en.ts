@@ -12,7 +12,7 @@ export const en = {
     MENTIONS_YOU: 'Mentions you',
     REPLIES_TO_YOU: 'Replies to you',
     PINNED: 'Pinned',
-    GATHERING: 'Event',
+    MEETUP: 'Event',
     POLL: 'Poll',
     UNANSWERED: 'Question without a reply',
     NAMES_A_TIME: 'Names a time',

@@ -13,7 +13,7 @@ export const ru: Words = {
     MENTIONS_YOU: 'Вас упомянули',
     REPLIES_TO_YOU: 'Ответ вам',
     PINNED: 'Закреплено',
-    GATHERING: 'Встреча',
+    MEETUP: 'Встреча',
     POLL: 'Опрос',
     UNANSWERED: 'Вопрос без ответа',
     NAMES_A_TIME: 'Названо время',

@@ -13,7 +13,7 @@ export const zh: Words = {
     MENTIONS_YOU: '提到了你',
     REPLIES_TO_YOU: '回复了你',
     PINNED: '已置顶',
-    GATHERING: '活动',
+    MEETUP: '活动',
     POLL: '投票',
     UNANSWERED: '无人回复的问题',
     NAMES_A_TIME: '提到了时间',

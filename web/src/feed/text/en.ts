@@ -12,7 +12,7 @@ export const en = {
   lookFor: 'Tribes, events, channels, people',
   words: 'Words to look for',
   whatKind: 'What to look for',
-  kinds: { TRIBE: 'Tribes', GATHERING: 'Events', CHANNEL: 'Channels', PAGE: 'People' },
+  kinds: { TRIBE: 'Tribes', MEETUP: 'Events', CHANNEL: 'Channels', PAGE: 'People' },
   all: 'All',
   kind: { TRIBE: 'Tribe', CHANNEL: 'Channel', PAGE: 'Page' },
   nearMe: 'Near me',

@@ -12,7 +12,7 @@ export const ru: Words = {
   lookFor: 'Племена, встречи, каналы, люди',
   words: 'Слова для поиска',
   whatKind: 'Что искать',
-  kinds: { TRIBE: 'Племена', GATHERING: 'Встречи', CHANNEL: 'Каналы', PAGE: 'Люди' },
+  kinds: { TRIBE: 'Племена', MEETUP: 'Встречи', CHANNEL: 'Каналы', PAGE: 'Люди' },
   all: 'Все',
   kind: { TRIBE: 'Племя', CHANNEL: 'Канал', PAGE: 'Страница' },
   nearMe: 'Рядом со мной',

@@ -11,7 +11,7 @@ export const zh: Words = {
   lookFor: '部落、活动、频道、用户',
   words: '要查找的词',
   whatKind: '查找什么',
-  kinds: { TRIBE: '部落', GATHERING: '活动', CHANNEL: '频道', PAGE: '用户' },
+  kinds: { TRIBE: '部落', MEETUP: '活动', CHANNEL: '频道', PAGE: '用户' },
   all: '全部',
   kind: { TRIBE: '部落', CHANNEL: '频道', PAGE: '主页' },
   nearMe: '我附近',

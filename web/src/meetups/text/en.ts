@@ -1,4 +1,4 @@
-// English, for gatherings. On the screen they are called events. The type of the other languages is this one's.
+// English, for meetups. On the screen they are called events. The type of the other languages is this one's.
 
 import { plural } from '../../text/plural.ts';
 

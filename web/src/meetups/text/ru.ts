@@ -1,4 +1,4 @@
-// Russian, for gatherings.
+// Russian, for meetups.
 
 import { russian } from '../../text/plural.ts';
 import type { Words } from './en.ts';

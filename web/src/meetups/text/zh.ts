@@ -1,4 +1,4 @@
-// Chinese, for gatherings.
+// Chinese, for meetups.
 
 import { chinese } from '../../text/plural.ts';
 import type { Words } from './en.ts';
