@@ -39,8 +39,8 @@ const (
 var imports = map[string]string{
 	"actors/pb":                    "",
 	"actors/mutant":                "",
-	"actors/mutant/mutanttest":     "actors/mutant",                      // Only for tests: no package may import it.
-	"actors/featuretest":           "actors/entity actors/pb actors/sim", // Only for tests: no package may import it.
+	"actors/mutant/mutanttest":     "actors/mutant",                                    // Only for tests: no package may import it.
+	"actors/featuretest":           "actors/entity actors/pb actors/policy actors/sim", // Only for tests: no package may import it.
 	"actors/policy":                "actors/pb",
 	"actors/entity":                "actors/pb actors/policy actors/mutant",
 	"actors/entity/entitytest":     "actors/entity actors/pb", // Only for tests: no package may import it.
