@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// steadyPairs is the number of conversations of a steady load. All of them are read back.
-	steadyPairs = ReadConversations
-	// steadyBurst is the most messages that one sender writes at once, so that a fault can come between them.
-	steadyBurst = 3
+	// backgroundPairs is the number of conversations of a steady load. All of them are read back.
+	backgroundPairs = ReadConversations
+	// backgroundBurst is the most messages that one sender writes at once, so that a fault can come between them.
+	backgroundBurst = 3
 	// moveEvery is after how many bursts somebody goes to another node for no reason. So no node stays without users.
 	moveEvery = 25
 	// hastyTimeout is the least patience of these users. Some leave a node that still has their messages.
@@ -40,7 +40,7 @@ type Background struct {
 
 // StartBackground connects the users, and lets them write. The context that it returns ends when the load fails. End must be called.
 func StartBackground(ctx context.Context, s *Server, p Plan) (*Background, context.Context, error) {
-	p.Users, p.timeout, p.readAll = 2*steadyPairs, hastyTimeout, true
+	p.Users, p.timeout, p.readAll = 2*backgroundPairs, hastyTimeout, true
 	l, err := newDirect(s, p)
 	if err != nil {
 		return nil, nil, err
@@ -91,7 +91,7 @@ func (b *Background) pace() error {
 }
 
 func (b *Background) burst(p *simclient.User) {
-	b.allowed = 1 + rand.N(steadyBurst)
+	b.allowed = 1 + rand.N(backgroundBurst)
 	p.AddSlots(0)
 	if err := p.Conversation().Send(); err != nil {
 		b.pool.fail(err)

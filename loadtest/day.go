@@ -57,9 +57,9 @@ func Day(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	var seats [len(dayShares)][]*simclient.User
+	var memberships [len(dayShares)][]*simclient.User
 	add := func(kind int, members []int) {
-		seats[kind] = append(seats[kind], l.addConversation(members, textOf(dayTexts[len(l.all)%len(dayTexts)])).Users...)
+		memberships[kind] = append(memberships[kind], l.addConversation(members, textOf(dayTexts[len(l.all)%len(dayTexts)])).Users...)
 	}
 	for _, pair := range ring(p.Users, friends) {
 		add(0, pair)
@@ -72,7 +72,7 @@ func Day(ctx context.Context, s *Server, p Plan) (*Report, error) {
 		}
 	}
 	for kind, share := range dayShares {
-		l.tasks = append(l.tasks, l.messageTask(share*float64(p.Rate), seats[kind]))
+		l.tasks = append(l.tasks, l.messageTask(share*float64(p.Rate), memberships[kind]))
 	}
 	l.tasks = append(append(l.tasks, l.browsingTasks()...), l.churnTask())
 	return l.run(ctx)
@@ -138,11 +138,11 @@ func (a *activity) churnTask() periodicTask {
 
 // browsingTasks returns the beats of what people do besides writing.
 func (a *activity) browsingTasks() []periodicTask {
-	seats := a.users()
+	memberships := a.users()
 	calling := func(perMessage float64, prefix, row, method string, request func(id, seq uint64) entity.Message) periodicTask {
 		times := a.histogramFor(prefix, row)
 		return periodicTask{rate: perMessage * float64(a.plan.Rate), do: func(due int64) {
-			if p, found := a.pickUser(seats, nil); found {
+			if p, found := a.pickUser(memberships, nil); found {
 				if err := p.Host().Call(method, request(p.Conversation().ID(), p.Seq()), due, times); err != nil {
 					a.pool.fail(err)
 				}

@@ -156,16 +156,16 @@ func (c *fakeConn) send(cmd *protocol.Command) error {
 		return errors.New("a message cannot be encoded")
 	}
 	channel := simclient.ChannelOf(req.ConversationId)
-	for user, seat := range s.conns {
+	for user, client := range s.conns {
 		if (entity.Secret{}).DirectNumber(1, user, c.user) != req.ConversationId && user != c.user {
 			continue
 		}
 		// There is also an event in the user's own log.
-		seat.write(seat.frame(d.Protocol.AppendPublication(nil, "u:"+user, seq, data)))
-		for _, f := range s.tamper(user, seat.heard, seat.frame(d.Protocol.AppendPublication(nil, channel, seq, data))) {
-			seat.write(f)
+		client.write(client.frame(d.Protocol.AppendPublication(nil, "u:"+user, seq, data)))
+		for _, f := range s.tamper(user, client.heard, client.frame(d.Protocol.AppendPublication(nil, channel, seq, data))) {
+			client.write(f)
 		}
-		seat.heard++
+		client.heard++
 	}
 	return nil
 }
@@ -198,10 +198,10 @@ func (s *fakeServer) listen(t *testing.T) *Server {
 
 func serveFake(s *fakeServer, conn net.Conn) {
 	defer func() { _ = conn.Close() }() // The client may already have disconnected.
-	seat := s.open(func(b []byte) { _, _ = conn.Write(b) })
+	client := s.open(func(b []byte) { _, _ = conn.Write(b) })
 	for buf := make([]byte, 4096); ; {
 		n, err := conn.Read(buf)
-		if err != nil || seat.receive(buf[:n]) != nil {
+		if err != nil || client.receive(buf[:n]) != nil {
 			return
 		}
 	}

@@ -34,7 +34,7 @@ type pipe struct {
 
 // pipeConn is one user's connection in a pipe.
 type pipeConn struct {
-	seat    *fakeConn
+	client  *fakeConn
 	in, out []byte // to the person, to the server
 }
 
@@ -57,7 +57,7 @@ func newPipe(t *testing.T, s *fakeServer, messages, fragment int) *pipe {
 	w.pair.Users[1].Script = []simclient.Step{l.connect()}
 	for i, p := range w.pair.Users {
 		end := &pipeConn{}
-		end.seat = s.open(func(b []byte) { end.in = append(end.in, b...) })
+		end.client = s.open(func(b []byte) { end.in = append(end.in, b...) })
 		w.lines[i], p.Link = end, end
 		if err := p.Begin(); err != nil {
 			t.Fatal(err)
@@ -75,7 +75,7 @@ func (w *pipe) flow() error {
 			l.out = append(l.out, p.TakeOutput()...)
 			out := l.out
 			l.out = nil
-			if err := l.seat.receive(out); err != nil {
+			if err := l.client.receive(out); err != nil {
 				return err
 			}
 			var err error
@@ -97,9 +97,9 @@ func (w *pipe) flow() error {
 	return nil
 }
 
-// talk connects both people and lets them exchange messages until all are complete or
+// exchange connects both people and lets them exchange messages until all are complete or
 // nothing more happens.
-func (w *pipe) talk() (oracle.Counts, error) {
+func (w *pipe) exchange() (oracle.Counts, error) {
 	if err := w.flow(); err != nil {
 		return oracle.Counts{}, err
 	}
@@ -120,7 +120,7 @@ func TestLoad_CorrectServerHasNoFaults(t *testing.T) {
 	for name, codec := range codecs {
 		for _, fragment := range []int{1, 7, 1 << 20} {
 			w := newPipe(t, newFakeServer(codec), 300, fragment)
-			got, err := w.talk()
+			got, err := w.exchange()
 			if want := (oracle.Counts{Sent: 300, Acked: 300, Delivered: 300}); got != want || err != nil || w.through != 300 {
 				t.Errorf("%s, %d bytes at a time: %+v, %d through, %v; want %+v", name, fragment, got, w.through, err, want)
 			}
@@ -167,7 +167,7 @@ func TestLoad_CountsServerFaults(t *testing.T) {
 		for name, codec := range codecs {
 			s := newFakeServer(codec)
 			s.tamper = c.tamper
-			got, err := newPipe(t, s, 300, 1<<20).talk()
+			got, err := newPipe(t, s, 300, 1<<20).exchange()
 			if err != nil || got.Lost != c.want.Lost || got.Duplicated != c.want.Duplicated || got.Reordered != c.want.Reordered {
 				t.Errorf("%s, %s: %+v, %v, want %+v", c.name, name, got, err, c.want)
 			}
@@ -179,7 +179,7 @@ func TestLoad_EndsOnRefusal(t *testing.T) {
 	for name, codec := range codecs {
 		s := newFakeServer(codec)
 		s.refuse = true
-		if _, err := newPipe(t, s, 300, 1<<20).talk(); err == nil || !strings.Contains(err.Error(), "not you") {
+		if _, err := newPipe(t, s, 300, 1<<20).exchange(); err == nil || !strings.Contains(err.Error(), "not you") {
 			t.Errorf("%s: %v, want the server's sentence", name, err)
 		}
 	}

@@ -111,7 +111,7 @@ func (pop *population) provision(ctx context.Context) error {
 }
 
 // runSetupSteps lets everybody connect, take some steps for each of their conversations, and disconnect.
-func (pop *population) runSetupSteps(ctx context.Context, stage string, steps func(seat *simclient.User) []simclient.Step) error {
+func (pop *population) runSetupSteps(ctx context.Context, stage string, steps func(member *simclient.User) []simclient.Step) error {
 	l, err := newLoad(pop.server, pop.plan, 0)
 	if err != nil {
 		return err
@@ -121,23 +121,23 @@ func (pop *population) runSetupSteps(ctx context.Context, stage string, steps fu
 	for n, host := range pop.hosts {
 		p := simclient.NewConversation(l.rules, n, []string{host.Name}).Users[0]
 		p.Script = slices.Clone(host.Script)
-		for _, seat := range host.Memberships() {
-			p.Script = append(p.Script, steps(seat)...)
+		for _, member := range host.Memberships() {
+			p.Script = append(p.Script, steps(member)...)
 		}
 		people = append(people, p)
 	}
 	return errors.Join(l.pool.join(ctx, pop.server, people, pop.plan.Progress.Stage(stage, len(people))), l.pool.close())
 }
 
-func (pop *population) createSteps(seat *simclient.User) []simclient.Step {
-	one := seat.Conversation()
+func (pop *population) createSteps(member *simclient.User) []simclient.Step {
+	one := member.Conversation()
 	switch {
-	case seat.Member() > 0 || len(one.Users) == 1:
+	case member.Member() > 0 || len(one.Users) == 1:
 		return nil
 	case len(one.Users) == 2:
-		return []simclient.Step{as(seat, openDirect)}
+		return []simclient.Step{as(member, openDirect)}
 	}
-	req := &pb.CreateGroupRequest{RequestId: fmt.Sprint("load-", slices.Index(seat.Host().Memberships(), seat)), Name: "load " + pop.rules.Run, JoinRule: pb.JoinRule_OPEN}
+	req := &pb.CreateGroupRequest{RequestId: fmt.Sprint("load-", slices.Index(member.Host().Memberships(), member)), Name: "load " + pop.rules.Run, JoinRule: pb.JoinRule_OPEN}
 	return []simclient.Step{{
 		Frame: func(p *simclient.User, id uint32) ([]byte, error) { return p.Codec().Call(id, "Groups.Create", req) },
 		Reply: func(p *simclient.User, data []byte) error {
@@ -150,15 +150,15 @@ func (pop *population) createSteps(seat *simclient.User) []simclient.Step {
 }
 
 // joinSteps also lets the second of a pair greet the first, so that the conversation has a message.
-func (pop *population) joinSteps(seat *simclient.User) []simclient.Step {
-	one := seat.Conversation()
+func (pop *population) joinSteps(member *simclient.User) []simclient.Step {
+	one := member.Conversation()
 	switch {
-	case seat.Member() == 0:
+	case member.Member() == 0:
 		return nil
 	case len(one.Users) > 2:
-		return []simclient.Step{as(seat, joinGroup)}
+		return []simclient.Step{as(member, joinGroup)}
 	}
-	return []simclient.Step{as(seat, openDirect), {Frame: func(p *simclient.User, id uint32) ([]byte, error) {
+	return []simclient.Step{as(member, openDirect), {Frame: func(p *simclient.User, id uint32) ([]byte, error) {
 		return p.Codec().Call(id, "Messages.Send", &pb.SendRequest{ConversationId: one.ID(), RequestId: "hello", Content: pb.TextContent("Hello.")})
 	}}}
 }

@@ -34,8 +34,8 @@ type Recorder struct {
 const (
 	// sampleEvery is the time between two points of a series.
 	sampleEvery = time.Second
-	// mostPoints bounds a series, and the phases: a week. All series then have 200 MB.
-	mostPoints = 7 * 24 * 3600
+	// maxPoints bounds a series, and the phases: a week. All series then have 200 MB.
+	maxPoints = 7 * 24 * 3600
 )
 
 // Record begins to record. Finish must be called.
@@ -130,7 +130,7 @@ func (r *Recorder) begin(name string) {
 	if r.opened = nil; name == result.Measuring {
 		r.opened = machine.TakeSnapshot()
 	}
-	if name != "" && len(r.phases) < mostPoints {
+	if name != "" && len(r.phases) < maxPoints {
 		r.phases, r.last = append(r.phases, result.Phase{Name: name, From: now}), nil
 	}
 }
@@ -144,7 +144,7 @@ func (r *Recorder) add(name string, at time.Time, value float64) {
 		s = &result.Series{}
 		r.series[name] = s
 	}
-	if len(s.Points) < mostPoints {
+	if len(s.Points) < maxPoints {
 		s.Add(at.Sub(r.began).Seconds(), value)
 	}
 }

@@ -20,10 +20,10 @@ import (
 const (
 	// MaxRate bounds the messages a second of an open loop. It is more than one event loop can write.
 	MaxRate = 2_000_000
-	// shortestNap is the least time between two turns of a schedule. 200 µs: a turn costs the load about 10 µs.
-	shortestNap = 200 * time.Microsecond
-	// longestNap lets a schedule notice its end.
-	longestNap = 20 * time.Millisecond
+	// minSleep is the least time between two turns of a schedule. 200 µs: a turn costs the load about 10 µs.
+	minSleep = 200 * time.Microsecond
+	// maxSleep lets a schedule notice its end.
+	maxSleep = 20 * time.Millisecond
 	// maxTurn bounds what one beat does in a turn, so that the event loop also reads.
 	maxTurn = 2048
 	// punctual is how late the load may be with 99 % of its messages, and still has kept its schedule.
@@ -123,8 +123,8 @@ func (s *schedule) pace(ctx context.Context) {
 			}
 			return
 		}
-		if wait := time.Duration(next - s.pool.now()); wait > -shortestNap {
-			preciseSleep(min(max(wait, shortestNap), longestNap))
+		if wait := time.Duration(next - s.pool.now()); wait > -minSleep {
+			preciseSleep(min(max(wait, minSleep), maxSleep))
 		}
 	}
 }

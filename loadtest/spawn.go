@@ -21,8 +21,8 @@ import (
 const (
 	// Tenant is the only tenant of a server that this package starts.
 	Tenant = "bench"
-	// tokenLife is longer than any run.
-	tokenLife = 24 * time.Hour
+	// tokenTTL is longer than any run.
+	tokenTTL = 24 * time.Hour
 	// stopTimeout is how long a child process may take to end before it is killed.
 	stopTimeout = 20 * time.Second
 	// otherFiles is http.max_conns of a child, unless the load sets it: only one
@@ -133,7 +133,7 @@ func (c *Child) serve(ctx context.Context, program string, connections int, raw 
 
 // certify makes a certificate for the server and returns the arguments to use it.
 func (c *Child) certify() (args []string, err error) {
-	cert, key, err := certs.SelfSigned(tokenLife)
+	cert, key, err := certs.SelfSigned(tokenTTL)
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +167,7 @@ func Tokens(data string) (func(user string) (string, error), error) {
 	return func(user string) (string, error) {
 		now := time.Now()
 		return auth.Mint(key, auth.Claims{
-			User: user, Tenant: Tenant, Device: "load", IssuedAt: now.Unix(), Expires: now.Add(tokenLife).Unix(),
+			User: user, Tenant: Tenant, Device: "load", IssuedAt: now.Unix(), Expires: now.Add(tokenTTL).Unix(),
 		})
 	}, nil
 }

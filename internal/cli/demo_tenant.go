@@ -25,8 +25,8 @@ const (
 	// by trying.
 	signInChars = 12
 
-	// trialLife is how long a browser stays signed in, if the tenant accepts such tokens.
-	trialLife = 30 * 24 * time.Hour
+	// demoTokenTTL is how long a browser stays signed in, if the tenant accepts such tokens.
+	demoTokenTTL = 30 * 24 * time.Hour
 )
 
 // signInLinks returns a line for each user with an address: whoever opens it in a browser
@@ -72,6 +72,6 @@ func demoTenantOf(cfg config.Config, out io.Writer) string {
 
 func demoToken(n *server.Node, tenant, user string) (string, error) {
 	t := n.Config.Tenants[tenant]
-	life := min(trialLife, entity.TokenMaxTTL.Of(&t.Policy))
+	life := min(demoTokenTTL, entity.TokenMaxTTL.Of(&t.Policy))
 	return (&TokenCmd{Tenant: tenant, User: user, Device: "laptop", TTL: life.String()}).issue(n.Config, n.Host.Now())
 }

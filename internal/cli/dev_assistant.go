@@ -13,8 +13,8 @@ import (
 	"kith/internal/service/assistants"
 )
 
-// standInPace is the time for one word: slow enough to watch an answer grow, and to stop it.
-const standInPace = 40 * time.Millisecond
+// fakeModelPace is the time for one word: slow enough to watch an answer grow, and to stop it.
+const fakeModelPace = 40 * time.Millisecond
 
 // fakeAssistant is the model server of `kith dev`. It listens on loopback, so it is called like a
 // real one.
@@ -30,7 +30,7 @@ func startFakeAssistant() (*fakeAssistant, error) {
 		return nil, fmt.Errorf("listen for the stand-in of a model: %w", err)
 	}
 	s := &fakeAssistant{
-		server: &http.Server{Handler: &fake.Server{Pace: standInPace, DiscardRequests: true}, ReadHeaderTimeout: time.Minute},
+		server: &http.Server{Handler: &fake.Server{Pace: fakeModelPace, DiscardRequests: true}, ReadHeaderTimeout: time.Minute},
 		url:    "http://" + listener.Addr().String() + "/v1",
 	}
 	go func() { _ = s.server.Serve(listener) }() // If it fails, each answer says so.
@@ -51,10 +51,10 @@ func (a *fakeAssistant) configure(c *config.Config) {
 		labels := map[string]processors.Label{}
 		maps.Copy(labels, t.Processors)
 		if t.Translator.URL == "" {
-			t.Translator.URL, labels[processors.TranslatorID] = a.url, processors.Label{Name: processors.StandIn}
+			t.Translator.URL, labels[processors.TranslatorID] = a.url, processors.Label{Name: processors.FakeName}
 		}
 		if t.Transcriber.URL == "" {
-			t.Transcriber.URL, labels[processors.TranscriberID] = a.url, processors.Label{Name: processors.StandIn}
+			t.Transcriber.URL, labels[processors.TranscriberID] = a.url, processors.Label{Name: processors.FakeName}
 		}
 		t.Processors = labels
 		c.Tenants[name] = t

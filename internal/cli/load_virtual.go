@@ -13,8 +13,8 @@ import (
 // The small server of a virtual load.
 const fewUsers, fewSenders, fewStored = 1000, 400, 10_000
 
-// mostVirtualInFlight bounds the messages of all senders in flight: a server refuses calls when 65,536 wait for the disk.
-const mostVirtualInFlight = 60_000
+// maxVirtualInFlight bounds the messages of all senders in flight: a server refuses calls when 65,536 wait for the disk.
+const maxVirtualInFlight = 60_000
 
 // LoadVirtualCmd measures how the cost of a message grows.
 type LoadVirtualCmd struct {
@@ -50,8 +50,8 @@ func (c *LoadVirtualCmd) Run() error {
 		return usage(fmt.Sprintf("--users must be 0 or at least %d, --senders 0 or at least %d, and both must be even", fewUsers, fewSenders))
 	case c.Stored != 0 && c.Stored < fewStored, c.Messages < 1:
 		return usage(fmt.Sprintf("--stored must be 0 or at least %d, and --messages at least 1", fewStored))
-	case c.InFlight < 1 || c.InFlight > mostVirtualInFlight/max(c.Senders, fewSenders):
-		return usage(fmt.Sprintf("--inflight must be at least 1, and all senders together can have at most %d messages in flight", mostVirtualInFlight))
+	case c.InFlight < 1 || c.InFlight > maxVirtualInFlight/max(c.Senders, fewSenders):
+		return usage(fmt.Sprintf("--inflight must be at least 1, and all senders together can have at most %d messages in flight", maxVirtualInFlight))
 	case c.Size < oracle.MinTextBytes || c.Size > loadtest.MaxSize:
 		return usage(fmt.Sprintf("--size must be from %d to %d", oracle.MinTextBytes, loadtest.MaxSize))
 	}

@@ -8,8 +8,8 @@ import (
 	"kith/gateway/socket"
 )
 
-// MostConnections bounds max_connections. Linux allows a process 1,048,576 open files, unless fs.nr_open is raised.
-const MostConnections = 1_000_000
+// ConnectionsCeiling bounds max_connections. Linux allows a process 1,048,576 open files, unless fs.nr_open is raised.
+const ConnectionsCeiling = 1_000_000
 
 // PublicListener returns the first address for clients that other machines can reach, or "".
 func (c Config) PublicListener() string {

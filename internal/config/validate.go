@@ -70,7 +70,7 @@ func (c Config) Validate() error {
 	if every := c.Storage.PurgeEvery; every < time.Hour || every > 30*24*time.Hour {
 		k.refuse("storage.purge_every is %v; it must be from 1h to 30d", every)
 	}
-	k.number("max_connections", int64(c.MaxConnections), 1, MostConnections)
+	k.number("max_connections", int64(c.MaxConnections), 1, ConnectionsCeiling)
 	k.number("max_connections_per_address", int64(c.MaxConnectionsPerAddress), 1, 1_000_000)
 	k.number("max_unauthenticated", int64(c.MaxUnauthenticated), 1, 1_000_000)
 	k.lines("http.", c.HTTP.Validate())

@@ -13,11 +13,11 @@ const (
 	watchEvery = 5 * time.Second
 	// stayAwake is how long the town stays active after the last visitor has disconnected.
 	stayAwake = 3 * time.Minute
-	// mingleEvery is how often residents may connect or disconnect, and how often those who
+	// rotateEvery is how often residents may connect or disconnect, and how often those who
 	// are disconnected check for new messages.
-	mingleEvery = 4 * time.Second
-	// Residents stay connected for a time between leastStay and mostStay.
-	leastStay, mostStay = time.Minute, 5 * time.Minute
+	rotateEvery = 4 * time.Second
+	// Residents stay connected for a time between minStay and maxStay.
+	minStay, maxStay = time.Minute, 5 * time.Minute
 	// leaveAlone is how long the script sends nothing to a conversation after a message of a
 	// visitor.
 	leaveAlone = 40 * time.Second
@@ -78,7 +78,7 @@ func (t *Town) sleep() {
 // rotateOnline connects and disconnects residents. Those who are disconnected check over HTTP
 // whether a visitor has written to them, like a phone.
 func (t *Town) rotateOnline(ctx context.Context) error {
-	defer t.after(mingleEvery, t.rotateOnline)
+	defer t.after(rotateEvery, t.rotateOnline)
 	for _, p := range t.Script.People {
 		r := t.people[p.ID]
 		connected, until := r.state()
@@ -100,13 +100,13 @@ func (t *Town) rotateOnline(ctx context.Context) error {
 	return nil
 }
 
-// glanced is the number of conversations that such a check reads.
-const glanced = 3
+// polledDialogs is the number of conversations that such a check reads.
+const polledDialogs = 3
 
 // pollDialogs looks for messages of visitors in the latest conversations of somebody who is away.
 func (t *Town) pollDialogs(ctx context.Context, p *resident) error {
 	list := &pb.ListDialogsResponse{}
-	if err := t.callHTTP(ctx, p, "Dialogs.List", &pb.ListDialogsRequest{Limit: glanced}, list); err != nil {
+	if err := t.callHTTP(ctx, p, "Dialogs.List", &pb.ListDialogsRequest{Limit: polledDialogs}, list); err != nil {
 		return err
 	}
 	for _, d := range list.Dialogs {

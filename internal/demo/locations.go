@@ -19,8 +19,8 @@ import (
 const (
 	// townKm is how far from the middle the residents go.
 	townKm = 4
-	// On the server's clock, somebody goes elsewhere each strollEvery, and people meet each outingEvery.
-	strollEvery, outingEvery = 15 * time.Minute, time.Hour
+	// On the server's clock, somebody goes elsewhere each moveEvery, and people meet each encounterEvery.
+	moveEvery, encounterEvery = 15 * time.Minute, time.Hour
 	// besideMe is the signal of a phone at the same table, in dBm.
 	besideMe = -60
 )
@@ -53,7 +53,7 @@ func (t *Town) giveConsent(ctx context.Context, p *Person) error {
 
 // follow moves the town to a visitor who is shown, unless one is shown in it.
 func (t *Town) follow(ctx context.Context) error {
-	defer t.after(mingleEvery, t.follow)
+	defer t.after(rotateEvery, t.follow)
 	var far *geo.Point
 	for _, id := range t.visitors() {
 		state := &pb.NearbyStateResponse{}
@@ -115,7 +115,7 @@ func (t *Town) placeRandomly(p *resident) string {
 
 // moveResident has a resident go elsewhere. If their time is over, they show themselves again.
 func (t *Town) moveResident(ctx context.Context) error {
-	defer t.after(t.onServer(strollEvery), t.moveResident)
+	defer t.after(t.onServer(moveEvery), t.moveResident)
 	if t.center == nil {
 		return nil
 	}
@@ -133,7 +133,7 @@ func (t *Town) moveResident(ctx context.Context) error {
 // stageEncounter has the visitors sit at a table with a resident. Only the phones of those who want encounters take part.
 // Residents wave at all whom they have met.
 func (t *Town) stageEncounter(ctx context.Context) error {
-	defer t.after(t.onServer(outingEvery), t.stageEncounter)
+	defer t.after(t.onServer(encounterEvery), t.stageEncounter)
 	residents := t.residents()
 	host := residents[t.encounters/6%len(residents)] // The same one for six hours, or the visitors would soon have met everybody.
 	t.encounters++

@@ -149,7 +149,7 @@ func (s *Script) readPersonField(p *Person, l line) error {
 		p.Username = value
 	case "about":
 		p.About = value
-	case "picture":
+	case "image":
 		p.Image = value
 	case "likes":
 		p.Likes = strings.Split(value, ",")

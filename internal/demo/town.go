@@ -173,7 +173,7 @@ func (t *Town) call(ctx context.Context, user, method string, req, resp proto.Me
 func (t *Town) connect(ctx context.Context, p *resident) (*client.Client, error) {
 	p.mu.Lock()
 	c := p.client
-	p.leaves = time.Now().Add(time.Duration(float64(leastStay+rand.N(mostStay-leastStay)) / t.Pace))
+	p.leaves = time.Now().Add(time.Duration(float64(minStay+rand.N(maxStay-minStay)) / t.Pace))
 	p.mu.Unlock()
 	if c != nil {
 		return c, nil

@@ -38,7 +38,7 @@ func (s *Script) readPostAction(to *Line, l line, key, value string) (actors []s
 	switch m := to.Meetup; {
 	case key == "public":
 		to.Public = value == "yes"
-	case key == "picture":
+	case key == "image":
 		by, rest, _ := strings.Cut(value, " ")
 		scene, caption, _ := strings.Cut(rest, " ")
 		to.Images = append(to.Images, Line{By: by, Photo: scene, Text: caption})

@@ -66,40 +66,40 @@ func (w *writer) ownFiles() error {
 	return b.close()
 }
 
-func (pag *pager) ownFile(f *pb.FileItem) (err error) {
-	w := pag.w
+func (pg *pager) ownFile(f *pb.FileItem) (err error) {
+	w := pg.w
 	a := attachment{Ref: f.Ref, Name: f.Name, Absent: w.say("The upload of this file is not complete.")}
 	if f.State != pb.OwnFile_UPLOADING {
 		a, err = w.attach("files/yours/", &pb.FilePlace{Ref: f.Ref})
 	}
 	if err == nil {
-		err = pag.nextPageIfFull()
+		err = pg.nextPageIfFull()
 	}
 	if err != nil {
 		return err
 	}
 	w.own++
-	pag.html = pag.html.raw(`<article><header><b dir="auto">`).text(f.Name).raw("</b><time>").timestamp(f.At).raw("</time></header>")
-	pag.show(a)
-	pag.html = pag.html.raw("</article>")
+	pg.html = pg.html.raw(`<article><header><b dir="auto">`).text(f.Name).raw("</b><time>").timestamp(f.At).raw("</time></header>")
+	pg.show(a)
+	pg.html = pg.html.raw("</article>")
 	return nil
 }
 
 // attachments writes the files of a message that are not in the copy yet, and shows all of them in the page.
-func (pag *pager) attachments(seq uint64, content *pb.Content) error {
-	if pag.w.Fetch == nil {
+func (pg *pager) attachments(seq uint64, content *pb.Content) error {
+	if pg.w.Fetch == nil {
 		return nil
 	}
 	for _, ref := range conversations.Files(content) {
-		a, there := pag.w.attached[ref]
+		a, there := pg.w.attached[ref]
 		if !there {
 			var err error
-			place := &pb.FilePlace{Ref: ref, ConversationId: pag.data.ConversationID, Seq: seq}
-			if a, err = pag.w.received(place, content.GetImage().GetOnce()); err != nil {
+			place := &pb.FilePlace{Ref: ref, ConversationId: pg.data.ConversationID, Seq: seq}
+			if a, err = pg.w.received(place, content.GetImage().GetOnce()); err != nil {
 				return err
 			}
 		}
-		pag.show(a)
+		pg.show(a)
 	}
 	return nil
 }
@@ -158,21 +158,21 @@ func (w *writer) absenceReason(ref string, why error) (attachment, error) {
 }
 
 // show adds a file to the page.
-func (pag *pager) show(a attachment) {
-	pag.data.Files = append(pag.data.Files, a)
+func (pg *pager) show(a attachment) {
+	pg.data.Files = append(pg.data.Files, a)
 	if a.Path == "" {
-		pag.html = pag.html.raw("<p><i>").text(a.Absent).raw("</i></p>")
+		pg.html = pg.html.raw("<p><i>").text(a.Absent).raw("</i></p>")
 		return
 	}
 	folder, name := path.Split(a.Path)
-	address := pag.pathToRoot() + folder + url.PathEscape(name)
-	m := pag.html.raw(`<p><a dir="auto" download href="`).text(address).raw(`">`)
+	address := pg.pathToRoot() + folder + url.PathEscape(name)
+	m := pg.html.raw(`<p><a dir="auto" download href="`).text(address).raw(`">`)
 	if a.isImage {
-		m = m.raw(`<img loading="lazy" src="`).text(address).raw(`" alt="`).text(pag.w.say("Picture")).raw(`">`)
+		m = m.raw(`<img loading="lazy" src="`).text(address).raw(`" alt="`).text(pg.w.say("Picture")).raw(`">`)
 	} else {
 		m = m.text(name)
 	}
-	pag.html = m.raw("</a></p>")
+	pg.html = m.raw("</a></p>")
 }
 
 // The limits of a file's name in bytes. Windows allows 260 characters for a whole path.

@@ -86,15 +86,15 @@ func describe(v *entity.View, id uint64) (name string, texts []string, err error
 }
 
 // about begins the first page of a conversation with what that says about itself.
-func (pag *pager) about(id uint64) error {
+func (pg *pager) about(id uint64) error {
 	var damaged error
-	err := pag.w.Source(func(v *entity.View) { _, pag.data.About, damaged = describe(v, id) })
-	if err = cmp.Or(err, damaged); err != nil || len(pag.data.About) == 0 {
+	err := pg.w.Source(func(v *entity.View) { _, pg.data.About, damaged = describe(v, id) })
+	if err = cmp.Or(err, damaged); err != nil || len(pg.data.About) == 0 {
 		return err
 	}
-	err = pag.nextPageIfFull()
-	for _, text := range pag.data.About {
-		pag.html = pag.html.raw(`<p class="lead" dir="auto">`).text(text).raw("</p>")
+	err = pg.nextPageIfFull()
+	for _, text := range pg.data.About {
+		pg.html = pg.html.raw(`<p class="lead" dir="auto">`).text(text).raw("</p>")
 	}
 	return err
 }
@@ -152,27 +152,27 @@ func authors(events []*pb.Event) (ids []string) {
 }
 
 // message adds a message to the page.
-func (pag *pager) message(e *pb.Event, sent *pb.MessageSent) error {
-	if err := pag.nextPageIfFull(); err != nil {
+func (pg *pager) message(e *pb.Event, sent *pb.MessageSent) error {
+	if err := pg.nextPageIfFull(); err != nil {
 		return err
 	}
 	text, err := wire.AppendJSON(nil, e)
 	if err != nil {
 		return fmt.Errorf("encode message %d: %w", e.Seq, err)
 	}
-	pag.data.Events = append(pag.data.Events, json.RawMessage(text))
-	pag.data.bytes += len(text)
-	w, m := pag.w, pag.html
+	pg.data.Events = append(pg.data.Events, json.RawMessage(text))
+	pg.data.bytes += len(text)
+	w, m := pg.w, pg.html
 	moment := string(markup(nil).timestamp(e.At))
-	if day := moment[:len("2006-01-02")]; day != pag.day {
-		pag.day = day
+	if day := moment[:len("2006-01-02")]; day != pg.day {
+		pg.day = day
 		m = m.raw(`<p class="day">`).text(day).raw("</p>")
 	}
 	m = m.raw("<article")
 	if e.By == w.Who.User {
 		m = m.raw(` class="mine"`)
 	}
-	m = m.raw(` id="m`).number(e.Seq).raw(`"><header><b dir="auto">`).text(w.name(e.By)).raw("</b><time>").text(moment[len(pag.day)+1:]).raw("</time>")
+	m = m.raw(` id="m`).number(e.Seq).raw(`"><header><b dir="auto">`).text(w.name(e.By)).raw("</b><time>").text(moment[len(pg.day)+1:]).raw("</time>")
 	if sent.EditedAt != 0 {
 		m = m.raw("<time>").text(w.say("edited")).raw("</time>")
 	}
@@ -183,9 +183,9 @@ func (pag *pager) message(e *pb.Event, sent *pb.MessageSent) error {
 	if sent.Replied != nil {
 		m = m.raw(`<blockquote dir="auto"><b>`).text(w.name(sent.RepliedBy)).raw("</b> ").text(cut(w.plainText(sent.Replied))).raw("</blockquote>")
 	}
-	pag.html = m.raw(`<p dir="auto">`).text(w.plainText(sent)).raw("</p>")
-	err = pag.attachments(e.Seq, sent.Content)
-	pag.html = pag.html.raw("</article>")
+	pg.html = m.raw(`<p dir="auto">`).text(w.plainText(sent)).raw("</p>")
+	err = pg.attachments(e.Seq, sent.Content)
+	pg.html = pg.html.raw("</article>")
 	return err
 }
 

@@ -12,9 +12,9 @@ const (
 	// maxNames bounds the names in memory. 10,000 take about a megabyte. Then they are asked for again.
 	maxNames = 10_000
 
-	// meetAtOnce is the number of people whose names are requested at once. 50: even the smallest
+	// namesPerBatch is the number of people whose names are requested at once. 50: even the smallest
 	// query_asks of a policy allows it.
-	meetAtOnce = 50
+	namesPerBatch = 50
 )
 
 // loadNames learns the names of people as the person sees them.
@@ -30,7 +30,7 @@ func (w *writer) loadNames(ids ...string) error {
 		}
 	}
 	for len(unknown) > 0 {
-		some := unknown[:min(len(unknown), meetAtOnce)]
+		some := unknown[:min(len(unknown), namesPerBatch)]
 		unknown = unknown[len(some):]
 		err := w.Source(func(v *entity.View) {
 			found, _ := entity.Ask[*pb.GetPeopleResponse](v, &pb.GetPeopleRequest{UserIds: some}) // Without an answer they are called by their ids.

@@ -54,44 +54,44 @@ type section struct {
 func (w *writer) newPager(path, title string) *pager { return &pager{w: w, path: path, title: title} }
 
 // nextPageIfFull begins a new page if the current one is full. Call it before an item is added.
-func (pag *pager) nextPageIfFull() error {
-	if pag.page > 0 && pag.items < pageItems && len(pag.html)+pag.data.bytes < pageBytes {
-		pag.items++
+func (pg *pager) nextPageIfFull() error {
+	if pg.page > 0 && pg.items < pageItems && len(pg.html)+pg.data.bytes < pageBytes {
+		pg.items++
 		return nil
 	}
-	if pag.page > 0 {
-		if err := pag.finish(true); err != nil {
+	if pg.page > 0 {
+		if err := pg.finish(true); err != nil {
 			return err
 		}
 	}
-	pag.page++
-	pag.items, pag.day, pag.open = 1, "", false
-	pag.html = pag.w.head(pag.title, pag.pathToRoot())
+	pg.page++
+	pg.items, pg.day, pg.open = 1, "", false
+	pg.html = pg.w.head(pg.title, pg.pathToRoot())
 	return nil
 }
 
 // pathToRoot leads from the folder of the pages to that of the index.
-func (pag *pager) pathToRoot() string { return strings.Repeat("../", strings.Count(pag.path, "/")) }
+func (pg *pager) pathToRoot() string { return strings.Repeat("../", strings.Count(pg.path, "/")) }
 
 // finish writes the current page. more means that another one follows.
-func (pag *pager) finish(more bool) error {
-	pag.endSection()
-	m := pag.html.raw("<nav>")
-	if pag.page > 1 {
-		m = m.raw(`<a rel="prev" href="`).number(uint64(pag.page - 1)).raw(`.html">← `).text(pag.w.say("Previous page")).raw("</a>")
+func (pg *pager) finish(more bool) error {
+	pg.endSection()
+	m := pg.html.raw("<nav>")
+	if pg.page > 1 {
+		m = m.raw(`<a rel="prev" href="`).number(uint64(pg.page - 1)).raw(`.html">← `).text(pg.w.say("Previous page")).raw("</a>")
 	}
 	if more {
-		m = m.raw(`<a rel="next" href="`).number(uint64(pag.page + 1)).raw(`.html">`).text(pag.w.say("Next page")).raw(" →</a>")
+		m = m.raw(`<a rel="next" href="`).number(uint64(pg.page + 1)).raw(`.html">`).text(pg.w.say("Next page")).raw(" →</a>")
 	}
-	err := pag.w.files.addHTMLAndJSON(pag.path+strconv.Itoa(pag.page), m.raw("</nav>").end(), pag.data)
-	pag.data = pageData{ConversationID: pag.data.ConversationID}
+	err := pg.w.files.addHTMLAndJSON(pg.path+strconv.Itoa(pg.page), m.raw("</nav>").end(), pg.data)
+	pg.data = pageData{ConversationID: pg.data.ConversationID}
 	return err
 }
 
 // close writes the last page.
-func (pag *pager) close() error {
-	if pag.page == 0 {
+func (pg *pager) close() error {
+	if pg.page == 0 {
 		return nil
 	}
-	return pag.finish(false)
+	return pg.finish(false)
 }

@@ -49,26 +49,26 @@ func (w *writer) rows(b *pager, ref entity.Ref) error {
 }
 
 // begin begins the section of a table.
-func (pag *pager) begin(r entity.ExportedRow) {
-	pag.endSection()
-	title := capitalize(pag.w.say(legal.TitleOf(r.Place)))
-	s := section{title: title, reason: pag.w.say("Stored") + " " + pag.w.say(r.Purpose), anchor: r.Table, page: pag.page}
-	if !slices.ContainsFunc(pag.sections, func(other section) bool { return other.anchor == s.anchor }) {
-		pag.sections = append(pag.sections, s)
+func (pg *pager) begin(r entity.ExportedRow) {
+	pg.endSection()
+	title := capitalize(pg.w.say(legal.TitleOf(r.Place)))
+	s := section{title: title, reason: pg.w.say("Stored") + " " + pg.w.say(r.Purpose), anchor: r.Table, page: pg.page}
+	if !slices.ContainsFunc(pg.sections, func(other section) bool { return other.anchor == s.anchor }) {
+		pg.sections = append(pg.sections, s)
 	}
-	pag.html = pag.html.raw(`<section id="`).text(s.anchor).raw(`"><h2>`).text(s.title).raw(`</h2><p class="soft">`).text(s.reason).raw("</p>")
-	pag.open = true
+	pg.html = pg.html.raw(`<section id="`).text(s.anchor).raw(`"><h2>`).text(s.title).raw(`</h2><p class="soft">`).text(s.reason).raw("</p>")
+	pg.open = true
 }
 
-func (pag *pager) endSection() {
-	if pag.open {
-		pag.html = pag.html.raw("</section>")
+func (pg *pager) endSection() {
+	if pg.open {
+		pg.html = pg.html.raw("</section>")
 	}
-	pag.open = false
+	pg.open = false
 }
 
 // row adds a row to the page.
-func (pag *pager) row(r entity.ExportedRow) error {
+func (pg *pager) row(r entity.ExportedRow) error {
 	text, err := wire.AppendJSON(nil, r.Row)
 	if err != nil {
 		return fmt.Errorf("encode a row of %s: %w", r.Table, err)
@@ -77,22 +77,22 @@ func (pag *pager) row(r entity.ExportedRow) error {
 	for _, p := range r.Key {
 		key[p.Name] = p.Value
 	}
-	pag.data.Rows = append(pag.data.Rows, row{r.Table, r.Place, r.Purpose, key, json.RawMessage(text)})
-	pag.data.bytes += len(text) + len(r.Purpose)
-	before := len(pag.html)
-	pag.html = pag.html.raw("<dl>")
-	empty := len(pag.html)
+	pg.data.Rows = append(pg.data.Rows, row{r.Table, r.Place, r.Purpose, key, json.RawMessage(text)})
+	pg.data.bytes += len(text) + len(r.Purpose)
+	before := len(pg.html)
+	pg.html = pg.html.raw("<dl>")
+	empty := len(pg.html)
 	for _, p := range r.Key {
 		if !slices.Contains(numbers, p.Name) {
-			pag.html = pag.html.raw("<dt>").text(pag.w.label(p.Name)).raw(`</dt><dd dir="auto">`).text(pag.w.keyValue(p)).raw("</dd>")
+			pg.html = pg.html.raw("<dt>").text(pg.w.label(p.Name)).raw(`</dt><dd dir="auto">`).text(pg.w.keyValue(p)).raw("</dd>")
 		}
 	}
-	pag.fields(r.Row.ProtoReflect())
-	if len(pag.html) == empty {
-		pag.html = pag.html[:before] // Only programs can read it.
+	pg.fields(r.Row.ProtoReflect())
+	if len(pg.html) == empty {
+		pg.html = pg.html[:before] // Only programs can read it.
 		return nil
 	}
-	pag.html = pag.html.raw("</dl>")
+	pg.html = pg.html.raw("</dl>")
 	return nil
 }
 
@@ -140,7 +140,7 @@ func saysMuch(f protoreflect.FieldDescriptor) bool {
 }
 
 // fields adds the fields of a message that say something to people.
-func (pag *pager) fields(m protoreflect.Message) {
+func (pg *pager) fields(m protoreflect.Message) {
 	all := m.Descriptor().Fields()
 	for i := range all.Len() {
 		f := all.Get(i)
@@ -156,16 +156,16 @@ func (pag *pager) fields(m protoreflect.Message) {
 		}
 		for _, v := range values {
 			if content, ok := v.Interface().(protoreflect.Message); ok && isContent(f) {
-				text := pag.w.plainText(&pb.MessageSent{Content: content.Interface().(*pb.Content)})
-				pag.html = pag.html.raw("<dt>").text(pag.w.label("text")).raw(`</dt><dd dir="auto">`).text(text).raw("</dd>")
+				text := pg.w.plainText(&pb.MessageSent{Content: content.Interface().(*pb.Content)})
+				pg.html = pg.html.raw("<dt>").text(pg.w.label("text")).raw(`</dt><dd dir="auto">`).text(text).raw("</dd>")
 				continue
 			}
 			if f.Message() != nil {
-				pag.fields(v.Message())
+				pg.fields(v.Message())
 				continue
 			}
-			pag.html = pag.html.raw("<dt>").text(pag.w.label(string(f.Name()))).raw(`</dt><dd dir="auto">`)
-			pag.html = pag.w.value(pag.html, f, v).raw("</dd>")
+			pg.html = pg.html.raw("<dt>").text(pg.w.label(string(f.Name()))).raw(`</dt><dd dir="auto">`)
+			pg.html = pg.w.value(pg.html, f, v).raw("</dd>")
 		}
 	}
 }

@@ -89,10 +89,10 @@ const (
 const (
 	// maxToolCalls bounds the calls of tools in one answer.
 	maxToolCalls = 32
-	// leastEventBytes is the limit of one event of a stream, unless a whole answer needs more: JSON can make
+	// minEventBytes is the limit of one event of a stream, unless a whole answer needs more: JSON can make
 	// escapedBytes of one byte of text.
-	leastEventBytes = 1 << 20
-	escapedBytes    = 6
+	minEventBytes = 1 << 20
+	escapedBytes  = 6
 	// firstLineBytes is the buffer with which a stream begins. The usual piece has 250 bytes.
 	firstLineBytes = 1 << 10
 	// thoughtFactor times Limits.Bytes bounds what a model thinks aloud. That counts as progress, and is not passed on.
@@ -340,4 +340,4 @@ func (rr *responseReader) end(err error) (Result, error) {
 func estimate(bytes int) int { return (bytes + bytesPerToken - 1) / bytesPerToken }
 
 // eventBytes bounds one event of a stream, and a whole reply.
-func (l Limits) eventBytes() int { return max(leastEventBytes, (escapedBytes+1)*l.Bytes) }
+func (l Limits) eventBytes() int { return max(minEventBytes, (escapedBytes+1)*l.Bytes) }

@@ -197,8 +197,8 @@ func (p *parsedImage) firstFrame(in *source) (first image.Image, err error) {
 	return p.decode(file)
 }
 
-// sipBytes is less than the shortest pass over a large picture.
-const sipBytes = 32
+// readChunkBytes is less than the shortest pass over a large picture.
+const readChunkBytes = 32
 
 // chunkReader feeds a decoder a few bytes at a time, so that it yields its core even between passes
 // that fit in one buffer.
@@ -211,5 +211,5 @@ func (r chunkReader) Read(p []byte) (int, error) {
 	if !r.source.checkpoint() {
 		return 0, r.source.err
 	}
-	return r.Reader.Read(p[:min(len(p), sipBytes)])
+	return r.Reader.Read(p[:min(len(p), readChunkBytes)])
 }

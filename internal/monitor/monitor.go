@@ -24,10 +24,10 @@ const (
 	every = 10 * time.Second
 	// maxPoints bounds the points of a span. 360: a chart is about twice as many pixels wide.
 	maxPoints = 360
-	// nowReadings is how many readings "now" goes back: 20 to 30 seconds.
-	nowReadings = 3
-	// keepEvery is how many readings a crash may lose, five minutes. hourReadings of these are an hour.
-	keepEvery, hourReadings = 30, 12
+	// recentSnapshots is how many readings "now" goes back: 20 to 30 seconds.
+	recentSnapshots = 3
+	// keepEvery is how many readings a crash may lose, five minutes. hourSnapshots of these are an hour.
+	keepEvery, hourSnapshots = 30, 12
 	// maxMarks bounds the marks. 1,000: a month with a backup each hour.
 	maxMarks = 1000
 )
@@ -199,9 +199,9 @@ func (m *Monitor) chart(span string, r snapshot) *Chart {
 	return c
 }
 
-func (sna snapshot) point(began snapshot) Point {
-	figures, _ := sna.since(began).stats()
-	return Point{sna.at.UTC(), figures}
+func (snap snapshot) point(began snapshot) Point {
+	figures, _ := snap.since(began).stats()
+	return Point{snap.at.UTC(), figures}
 }
 
 func (m *Monitor) read() snapshot {
@@ -220,9 +220,9 @@ func (m *Monitor) sample(last bool) (due bool) {
 			m.history.Points[span], m.began[span] = appendBounded(m.history.Points[span], r.point(m.began[span]), maxPoints), r
 		}
 	}
-	m.recent = appendBounded(m.recent, r, nowReadings)
+	m.recent = appendBounded(m.recent, r, recentSnapshots)
 	if due = m.snapshots%keepEvery == 0; due {
-		m.hour = appendBounded(m.hour, r, hourReadings)
+		m.hour = appendBounded(m.hour, r, hourSnapshots)
 	}
 	return due
 }

@@ -65,9 +65,9 @@ var fileTroubles = []struct{ problem, what, why, page string }{
 }
 
 // fileNotices is for a reading of about an hour, because a lost file or a silent scanner shows only now and then.
-func (sna snapshot) fileNotices() (all []Notice) {
+func (snap snapshot) fileNotices() (all []Notice) {
 	for _, t := range fileTroubles {
-		if n := sna.counters[fileProblems+" "+t.problem]; n > 0 {
+		if n := snap.counters[fileProblems+" "+t.problem]; n > 0 {
 			all = append(all, Notice{What: t.what, Why: fmt.Sprintf("%s Times in the last hour: %.0f.", t.why, n), Page: t.page})
 		}
 	}

@@ -63,12 +63,12 @@ func read(families []*dto.MetricFamily, at time.Time) snapshot {
 	return r
 }
 
-func (sna snapshot) addCalls(m *dto.Metric) {
+func (snap snapshot) addCalls(m *dto.Metric) {
 	method, code, n := label(m, "method"), label(m, "code"), m.Counter.GetValue()
 	if n == 0 && m.Histogram.GetSampleCount() == 0 || !strings.Contains(method, ".") { // Without a dot it is a page.
 		return
 	}
-	c := sna.methods[method]
+	c := snap.methods[method]
 	switch {
 	case m.Histogram != nil:
 		c.took = c.took.plus(1, histogramOf(m.Histogram))
@@ -77,7 +77,7 @@ func (sna snapshot) addCalls(m *dto.Metric) {
 	case code != "204": // That answers a browser which asks whether it may call.
 		c.refused += n
 	}
-	sna.methods[method] = c
+	snap.methods[method] = c
 }
 
 func label(m *dto.Metric, name string) string {
@@ -90,16 +90,16 @@ func label(m *dto.Metric, name string) string {
 }
 
 // since returns what has happened after an earlier reading. Gauges keep their values.
-func (sna snapshot) since(before snapshot) snapshot {
-	d := read(nil, sna.at)
-	d.seconds, d.gauges = max(sna.at.Sub(before.at).Seconds(), time.Millisecond.Seconds()), sna.gauges
-	for name, n := range sna.counters {
+func (snap snapshot) since(before snapshot) snapshot {
+	d := read(nil, snap.at)
+	d.seconds, d.gauges = max(snap.at.Sub(before.at).Seconds(), time.Millisecond.Seconds()), snap.gauges
+	for name, n := range snap.counters {
 		d.counters[name] = n - before.counters[name]
 	}
-	for name, h := range sna.histograms {
+	for name, h := range snap.histograms {
 		d.histograms[name] = h.plus(-1, before.histograms[name])
 	}
-	for name, c := range sna.methods {
+	for name, c := range snap.methods {
 		was := before.methods[name]
 		d.methods[name] = methodCalls{c.took.plus(-1, was.took), c.ok - was.ok, c.refused - was.refused}
 	}

@@ -64,13 +64,13 @@ func increase(r snapshot, metric string) float64 { return r.counters[metric] }
 func rate(r snapshot, metric string) float64     { return r.counters[metric] / r.seconds }
 
 // stats returns the figures, and the metrics that the server should have and does not.
-func (sna snapshot) stats() (all Stats, gone []string) {
+func (snap snapshot) stats() (all Stats, gone []string) {
 	all = Stats{}
 	for _, s := range sources {
-		_, gauge := sna.gauges[s.metric]
-		if _, counter := sna.counters[s.metric]; !gauge && !counter {
+		_, gauge := snap.gauges[s.metric]
+		if _, counter := snap.counters[s.metric]; !gauge && !counter {
 			gone = append(gone, s.metric)
-		} else if v := s.of(sna, s.metric); !math.IsNaN(v) {
+		} else if v := s.of(snap, s.metric); !math.IsNaN(v) {
 			all[s.figure] = rounded(v)
 		}
 	}
@@ -89,9 +89,9 @@ type Method struct {
 }
 
 // slowest returns the methods that were called, the slowest first.
-func (sna snapshot) slowest() []Method {
+func (snap snapshot) slowest() []Method {
 	all := []Method{}
-	for name, c := range sna.methods {
+	for name, c := range snap.methods {
 		m := Method{Name: name, Calls: int(c.ok + c.refused), Refused: int(c.refused)}
 		if p50 := c.took.quantileMs(.5); !math.IsNaN(p50) {
 			m.P50Ms, m.P99Ms = rounded(p50), rounded(c.took.quantileMs(.99))

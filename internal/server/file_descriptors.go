@@ -24,7 +24,7 @@ func MaxConnections(c config.Config) (int, error) {
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return 0, fmt.Errorf("read the limit of open files: %w", err)
 	}
-	return min(int(min(limit.Cur, 1<<30))-otherDescriptors(c), config.MostConnections), nil
+	return min(int(min(limit.Cur, 1<<30))-otherDescriptors(c), config.ConnectionsCeiling), nil
 }
 
 // otherDescriptors returns how many file descriptors everything except the sockets may need, so

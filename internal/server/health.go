@@ -52,8 +52,8 @@ func (n *Node) damage() error {
 // Two things can outlast an erasure, and only the operator can prevent it: a user id that says who the
 // person was, and a backup.
 
-// backupLife is how long a backup should be kept at most. 30 d: people expect to be gone from backups within a month.
-const backupLife = 30 * 24 * time.Hour
+// backupMaxAge is how long a backup should be kept at most. 30 d: people expect to be gone from backups within a month.
+const backupMaxAge = 30 * 24 * time.Hour
 
 const personalWhy = "A bare user id can outlast an erasure, for example in the blocks of others. Give people random ids."
 
@@ -72,7 +72,7 @@ func (n *Node) remains() (all []monitor.Notice) {
 	}
 	folders, _ := os.ReadDir(n.BackupDir) // Then there are none.
 	for _, f := range folders {
-		if info, err := f.Info(); err == nil && f.IsDir() && time.Since(info.ModTime()) > backupLife {
+		if info, err := f.Info(); err == nil && f.IsDir() && time.Since(info.ModTime()) > backupMaxAge {
 			why := fmt.Sprintf("%s still has everybody who was erased since. Delete it when you have a newer one.", f.Name())
 			return append(all, monitor.Notice{What: "A backup is older than 30 days", Why: why, Page: "backups"})
 		}

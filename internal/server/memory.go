@@ -26,14 +26,14 @@ func TuneMemory(getenv func(string) string, root fs.FS) {
 }
 
 const (
-	// calmEvery is the time between two checks whether the server is idle, and calmTicks the
+	// idleCheckInterval is the time between two checks whether the server is idle, and idleTicks the
 	// necessary number of positive ones in a row. After 5 s, entities that were loaded for a
 	// moment are unloaded again.
-	calmEvery = 2500 * time.Millisecond
-	calmTicks = 2
-	// calmBytes is the most that an idle server allocates between two checks. 5 MiB: a look at the metrics,
+	idleCheckInterval = 2500 * time.Millisecond
+	idleTicks         = 2
+	// idleBytes is the most that an idle server allocates between two checks. 5 MiB: a look at the metrics,
 	// which takes half of it, and the pings of 10,000 silent clients.
-	calmBytes = 5 << 20
+	idleBytes = 5 << 20
 	// busyBytes is how much must have been allocated since the last collection to make another
 	// one useful: 16 MiB.
 	busyBytes = 16 << 20
@@ -50,13 +50,13 @@ type memoryReleaser struct {
 
 // observe takes the total of allocated bytes, and reports whether it is time to collect.
 func (r *memoryReleaser) observe(allocated uint64) bool {
-	if allocated-r.allocated > calmBytes {
+	if allocated-r.allocated > idleBytes {
 		r.ticks = 0
 	} else {
 		r.ticks++
 	}
 	r.allocated = allocated
-	if r.ticks < calmTicks || allocated-r.collected < busyBytes {
+	if r.ticks < idleTicks || allocated-r.collected < busyBytes {
 		return false
 	}
 	r.collected = allocated
@@ -65,7 +65,7 @@ func (r *memoryReleaser) observe(allocated uint64) bool {
 
 // ReleaseIdleMemory returns unused memory to the system, until the node begins to stop.
 func (n *Node) ReleaseIdleMemory() {
-	tick := time.NewTicker(calmEvery)
+	tick := time.NewTicker(idleCheckInterval)
 	defer tick.Stop()
 	allocs := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
 	for c := (memoryReleaser{}); ; {

@@ -40,7 +40,7 @@ const (
 // workerMessage is one line of a worker's output.
 type workerMessage struct {
 	Protocol  int             `json:"protocol"`
-	Heartbeat bool            `json:"pulse,omitempty"` // it answers nothing
+	Heartbeat bool            `json:"heartbeat,omitempty"` // it answers nothing
 	Now       time.Time       `json:"now"`
 	Answer    json.RawMessage `json:"answer,omitempty"`
 	Code      exit.Code       `json:"code,omitempty"`

@@ -50,16 +50,16 @@ func workers(clocks ...string) (commands [][]string) {
 }
 
 func two(t *testing.T) *Group {
-	team, err := Start(t.Context(), workers("0s", "0s"))
+	group, err := Start(t.Context(), workers("0s", "0s"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(team.Close)
-	return team
+	t.Cleanup(group.Close)
+	return group
 }
 
-func ask(t *testing.T, team *Group, orders ...string) ([]string, error) {
-	return Ask[string, string](t.Context(), team, func(i int) string { return orders[i] })
+func ask(t *testing.T, group *Group, orders ...string) ([]string, error) {
+	return Ask[string, string](t.Context(), group, func(i int) string { return orders[i] })
 }
 
 func wantError(t *testing.T, err error, code exit.Code, text string) {
@@ -70,12 +70,12 @@ func wantError(t *testing.T, err error, code exit.Code, text string) {
 }
 
 func TestAsk_EveryWorkerAnswers(t *testing.T) {
-	team := two(t)
-	if got, err := ask(t, team, "a", "b"); err != nil || !slices.Equal(got, []string{"A", "B"}) {
+	group := two(t)
+	if got, err := ask(t, group, "a", "b"); err != nil || !slices.Equal(got, []string{"A", "B"}) {
 		t.Errorf("the answers are %q, %v", got, err)
 	}
-	process := team.workers[0].process
-	if team.Close(); !process.ProcessState.Success() {
+	process := group.workers[0].process
+	if group.Close(); !process.ProcessState.Success() {
 		t.Errorf("a worker has ended with %v, want by itself", process.ProcessState)
 	}
 }
@@ -88,16 +88,16 @@ func TestAsk_OneFailureFailsAll(t *testing.T) {
 }
 
 func TestAsk_KillsHungWorker(t *testing.T) {
-	team, err := Start(t.Context(), workers("0s"))
+	group, err := Start(t.Context(), workers("0s"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer team.Close()
-	team.timeout = 50 * time.Millisecond
-	if err := team.workers[0].process.Process.Signal(syscall.SIGSTOP); err != nil {
+	defer group.Close()
+	group.timeout = 50 * time.Millisecond
+	if err := group.workers[0].process.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	_, err = ask(t, team, "wait")
+	_, err = ask(t, group, "wait")
 	wantError(t, err, exit.Process, "has said nothing")
 }
 
@@ -106,11 +106,11 @@ func TestCompareClocks_DetectsSkew(t *testing.T) {
 		_, err := Start(t.Context(), workers("0s", off))
 		wantError(t, err, exit.Process, "the clock of load process 2 of 2 differs")
 	}
-	team := two(t)
-	if _, err := ask(t, team, "jump", "a"); err != nil {
+	group := two(t)
+	if _, err := ask(t, group, "jump", "a"); err != nil {
 		t.Fatal(err)
 	}
-	wantError(t, team.CompareClocks(t.Context()), exit.Process, "the clock of load process 1 of 2 differs")
+	wantError(t, group.CompareClocks(t.Context()), exit.Process, "the clock of load process 1 of 2 differs")
 }
 
 func TestStart_RejectsNonWorker(t *testing.T) {

@@ -49,19 +49,19 @@ type node struct {
 	thaw    func() // does nothing unless its disk is frozen
 }
 
-func (tes *testbed) newNode(dir string, number int) *node {
-	n := &node{testbed: tes, name: fmt.Sprint("n", number), ip: fmt.Sprintf("10.0.%d.2", number), thaw: func() {}}
+func (tb *testbed) newNode(dir string, number int) *node {
+	n := &node{testbed: tb, name: fmt.Sprint("n", number), ip: fmt.Sprintf("10.0.%d.2", number), thaw: func() {}}
 	n.disk = filepath.Join(dir, n.name)
 	n.network, n.image, n.DataDir = n.disk+".net", n.disk+".img", filepath.Join(n.disk, "data")
 	n.Address, n.Internal = n.ip+":"+publicPort, "http://"+n.ip+":"+internalPort
 	n.URL = "ws://" + n.Address + "/connection/websocket"
 	router := fmt.Sprintf("10.0.%d.1", number)
-	tes.must(os.WriteFile(n.network, nil, 0o600))
-	tes.run("unshare", "--net="+n.network, "true")
-	tes.runWithInput(fmt.Sprintf("link add name %[1]s up type veth peer name eth0 netns %s\naddress add %s/24 dev %[1]s\n", n.name, n.network, router), "ip", "-batch", "-")
-	tes.runWithInput(fmt.Sprintf("link set lo up\nlink set eth0 up\naddress add %s/24 dev eth0\nroute add default via %s\n", n.ip, router),
+	tb.must(os.WriteFile(n.network, nil, 0o600))
+	tb.run("unshare", "--net="+n.network, "true")
+	tb.runWithInput(fmt.Sprintf("link add name %[1]s up type veth peer name eth0 netns %s\naddress add %s/24 dev %[1]s\n", n.name, n.network, router), "ip", "-batch", "-")
+	tb.runWithInput(fmt.Sprintf("link set lo up\nlink set eth0 up\naddress add %s/24 dev eth0\nroute add default via %s\n", n.ip, router),
 		"nsenter", "--net="+n.network, "ip", "-batch", "-")
-	tes.run("mkfs.ext4", "-q", "-m", "0", n.image, diskSize)
+	tb.run("mkfs.ext4", "-q", "-m", "0", n.image, diskSize)
 	n.mount()
 	return n
 }

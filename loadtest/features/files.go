@@ -173,7 +173,7 @@ func (l *filesLoad) fill(ctx context.Context) error {
 func (l *filesLoad) number() uint64 { return uint64(l.run)<<32 + l.next.Add(1) }
 
 // round lets couples begin files for some time, and waits for the last ones.
-func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, couples []*userPair) (r *round, err error) {
+func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, pairs []*userPair) (r *round, err error) {
 	histogram := func() *hdrhistogram.Histogram { return hdrhistogram.New(1, longestTransfer.Microseconds(), 3) }
 	r = &round{upload: histogram(), download: histogram(), text: histogram()}
 	if r.before, err = l.server.Usage(ctx); err != nil {
@@ -181,10 +181,10 @@ func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, cou
 	}
 	began, shown := time.Now(), l.plan.Progress.Running(what, d, nil)
 	var working atomic.Int64
-	working.Store(int64(len(couples)))
+	working.Store(int64(len(pairs)))
 	going := func() bool { return time.Since(began) < d || working.Load() > 0 }
-	err = runParallel(ctx, len(couples)+2, func(ctx context.Context, i int) (err error) {
-		switch i - len(couples) {
+	err = runParallel(ctx, len(pairs)+2, func(ctx context.Context, i int) (err error) {
+		switch i - len(pairs) {
 		case 0:
 			return l.chat(ctx, r, going)
 		case 1:
@@ -192,7 +192,7 @@ func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, cou
 		}
 		defer working.Add(-1)
 		for err == nil && time.Since(began) < d {
-			err = l.transfer(ctx, r, couples[i])
+			err = l.transfer(ctx, r, pairs[i])
 		}
 		return err
 	})

@@ -14,7 +14,7 @@ import (
 )
 
 // The widths of the pictures of a load, in pixels. The largest has 48 million, as the best phones make them.
-const leastWidth, mostWidth = 16, 8000
+const minWidth, maxWidth = 16, 8000
 
 // samples are the files of a load. Each is made from its number, once for the upload and once for the
 // comparison, so the load keeps none in memory.
@@ -30,8 +30,8 @@ func newSamples(p loadtest.Plan) (*samples, error) {
 		return nil, errors.New("a file needs at least one byte")
 	case !p.Images:
 		return &samples{bytes: int64(p.Size)}, nil
-	case p.Width < leastWidth || p.Width > mostWidth:
-		return nil, fmt.Errorf("a picture cannot be %d pixels wide; it must be from %d to %d", p.Width, leastWidth, mostWidth)
+	case p.Width < minWidth || p.Width > maxWidth:
+		return nil, fmt.Errorf("a picture cannot be %d pixels wide; it must be from %d to %d", p.Width, minWidth, maxWidth)
 	}
 	// A gradient with grain has about as many bytes as a photo.
 	photo := image.NewYCbCr(image.Rect(0, 0, p.Width, p.Width*3/4), image.YCbCrSubsampleRatio420)

@@ -39,8 +39,8 @@ type tile struct {
 	Verdict, Change     string // only in a comparison
 }
 
-// mostTiles fill two lines of a page.
-const mostTiles = 8
+// maxTiles fill two lines of a page.
+const maxTiles = 8
 
 // Write writes the page of a run.
 func Write(out io.Writer, r *result.Result) error {
@@ -88,7 +88,7 @@ func headlines(all result.Figures) result.Figures {
 	if len(top) == 0 {
 		top = slices.DeleteFunc(slices.Clone(all), func(f result.Figure) bool { return f.Better == "" || f.Fault })
 	}
-	return top[:min(len(top), mostTiles)]
+	return top[:min(len(top), maxTiles)]
 }
 
 // tileSubtitle returns the line below a figure in its tile: its goal, or the first other figure of its row.
@@ -104,13 +104,13 @@ func tileSubtitle(f result.Figure, all result.Figures) string {
 	return ""
 }
 
-// mostInAbout is how many parameters describe a run in one line. Its size and rate come first.
-const mostInAbout = 6
+// maxInAbout is how many parameters describe a run in one line. Its size and rate come first.
+const maxInAbout = 6
 
 func about(r *result.Result) string {
 	var parts []string
 	for _, s := range r.Settings {
-		if len(parts) < mostInAbout && s.Value != "no" {
+		if len(parts) < maxInAbout && s.Value != "no" {
 			parts = append(parts, s.Name+" "+s.Value)
 		}
 	}

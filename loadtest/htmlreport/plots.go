@@ -209,14 +209,14 @@ func percentiles(latencies []result.Latency) plot.Lines {
 	return p
 }
 
-// mostBars bounds the bars of a plot.
-const mostBars = 24
+// maxBars bounds the bars of a plot.
+const maxBars = 24
 
 // costs plots the figures in microseconds, for a load without histograms: these are what it compares. The cheaper half has a scale of its own.
 func costs(all result.Figures) plot.Bars {
 	var bars []plot.Bar
 	for _, f := range all {
-		if f.Unit == result.Microseconds && f.Better == result.Lower && len(bars) < mostBars {
+		if f.Unit == result.Microseconds && f.Better == result.Lower && len(bars) < maxBars {
 			bars = append(bars, plot.Bar{Label: f.Row, Note: f.Label, Value: f.Value, Strong: f.Headline != ""})
 		}
 	}

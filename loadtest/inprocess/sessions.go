@@ -54,7 +54,7 @@ func (f *fakeTransport) Flush() {
 
 // write is the event loop. It returns when ctx ends.
 func (f *fakeTransport) write(ctx context.Context) {
-	var plugs []*fakeConn
+	var conns []*fakeConn
 	for {
 		select {
 		case <-ctx.Done():
@@ -62,9 +62,9 @@ func (f *fakeTransport) write(ctx context.Context) {
 		case <-f.wake:
 		}
 		f.mu.Lock()
-		plugs, f.dirty = f.dirty, plugs[:0]
+		conns, f.dirty = f.dirty, conns[:0]
 		f.mu.Unlock()
-		for _, p := range plugs {
+		for _, p := range conns {
 			p.session.Flush()
 		}
 	}

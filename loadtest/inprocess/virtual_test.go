@@ -71,19 +71,19 @@ func TestVirtual_DetectsLostMessages(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = server.stop() }() // It is not what is tested.
-	crowd := &virtual.Population{Hub: hub.Hub, Tenant: server.tenant, TextBytes: 64, InFlight: 1}
-	crowd.Serve(server.host)
+	population := &virtual.Population{Hub: hub.Hub, Tenant: server.tenant, TextBytes: 64, InFlight: 1}
+	population.Serve(server.host)
 	round := virtual.Round{Slots: 1, Exchanges: 1, Messages: 2, Pair: func(int) int { return 0 }, Tick: func(int) {}}
-	if err := crowd.Run(t.Context(), round); err != nil {
+	if err := population.Run(t.Context(), round); err != nil {
 		t.Fatal(err)
 	}
 	hub.dropEvents.Store(true)
 	round.Tick = func(int) {
 		if server.host.Idle() {
-			crowd.Timeout = time.Millisecond
+			population.Timeout = time.Millisecond
 		}
 	}
-	if err := crowd.Run(t.Context(), round); exit.Of(err) != exit.Wrong || crowd.Counts().Lost == 0 {
-		t.Errorf("the counts are %+v, %v; want lost messages", crowd.Counts(), err)
+	if err := population.Run(t.Context(), round); exit.Of(err) != exit.Wrong || population.Counts().Lost == 0 {
+		t.Errorf("the counts are %+v, %v; want lost messages", population.Counts(), err)
 	}
 }

@@ -169,15 +169,15 @@ func (s *Snapshot) belongs(pid int, servers []int) bool {
 const (
 	// spoiledAbove is the part of the processors that others may have before the figures suffer by more than two runs differ anyway.
 	spoiledAbove = 2 * result.NoisePercent / 100.0
-	// leastSeconds is the shortest time that ticks can divide.
-	leastSeconds = 0.5
-	// mostNames bounds the programs that a warning names.
-	mostNames = 3
+	// minSeconds is the shortest time that ticks can divide.
+	minSeconds = 0.5
+	// maxNames bounds the programs that a warning names.
+	maxNames = 3
 )
 
 // Figures returns the shares, in cores.
 func (u *CPUUsage) Figures() (all result.Figures) {
-	if u.seconds < leastSeconds {
+	if u.seconds < minSeconds {
 		return nil
 	}
 	share := func(name, label string, seconds float64) result.Figure {
@@ -194,7 +194,7 @@ func (u *CPUUsage) Figures() (all result.Figures) {
 
 // Warnings say who has spoiled the figures.
 func (u *CPUUsage) Warnings() (all []string) {
-	if u.seconds < leastSeconds {
+	if u.seconds < minSeconds {
 		return nil
 	}
 	const so = " So rates are lower and latencies higher than this machine allows."
@@ -216,5 +216,5 @@ func (u *CPUUsage) names() string {
 	if len(names) == 0 {
 		return ""
 	}
-	return " (among them " + strings.Join(names[:min(len(names), mostNames)], ", ") + ")"
+	return " (among them " + strings.Join(names[:min(len(names), maxNames)], ", ") + ")"
 }

@@ -37,12 +37,12 @@ const self, server, child, kernel, stranger = 10, 11, 12, 13, 14
 
 // tenSeconds returns the use of two cores, in which some processes have had so many seconds.
 func tenSeconds(seconds map[int]uint, stolen float64) *CPUUsage {
-	census := func(at time.Duration) *Snapshot {
+	snapshot := func(at time.Duration) *Snapshot {
 		return &Snapshot{self: self, times: Times{At: time.Time{}.Add(at), Cores: 2}, processes: map[int]procfs.ProcStat{
 			self: {PPID: 1}, server: {PPID: 1, UTime: 5000}, child: {PPID: self}, kernel: {Flags: kernelThread}, stranger: {PPID: 1, Comm: "compiler"},
 		}}
 	}
-	before, after := census(0), census(10*time.Second)
+	before, after := snapshot(0), snapshot(10*time.Second)
 	after.times.Idle, after.times.Stolen = 20-stolen, stolen
 	for pid, s := range seconds {
 		p := after.processes[pid]

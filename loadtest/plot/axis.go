@@ -24,17 +24,17 @@ type Tick struct {
 	Label string
 }
 
-// mostTicks bounds the ticks of an axis, so that their labels fit on a phone.
-const mostTicks = 7
+// maxTicks bounds the ticks of an axis, so that their labels fit on a phone.
+const maxTicks = 7
 
 // Time returns an axis of seconds.
 func Time(from, to float64) Axis {
 	const longest = 1e9 // Thirty years. With far more, a second would be lost in rounding.
 	a := Axis{From: min(max(from, 0), longest)}
 	a.To = max(min(to, longest), a.From+1)
-	step := 3600 * round((a.To-a.From)/3600/mostTicks)
+	step := 3600 * round((a.To-a.From)/3600/maxTicks)
 	for _, s := range slices.Backward([]float64{1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600}) {
-		if (a.To-a.From)/s <= mostTicks {
+		if (a.To-a.From)/s <= maxTicks {
 			step = s
 		}
 	}
@@ -66,16 +66,16 @@ const (
 	// logarithmicAbove is the ratio of the highest value to the lowest from which the lowest would lie on a linear axis.
 	logarithmicAbove = 100
 	// The values that an axis can show. Others lie on its ends.
-	leastValue, mostValue = 1e-3, 1e15
+	minValue, maxValue = 1e-3, 1e15
 )
 
 // valueAxis returns an axis with round ends that has all values. A linear one begins at zero, so that it does not exaggerate.
 func valueAxis(lines []Line, unit result.Unit, mayBeLogarithmic bool) Axis {
-	least, most := mostValue, 0.0
+	least, most := maxValue, 0.0
 	for _, l := range lines {
 		for _, p := range l.Points {
-			if most = max(most, min(p[1], mostValue)); p[1] > 0 {
-				least = min(least, max(p[1], leastValue))
+			if most = max(most, min(p[1], maxValue)); p[1] > 0 {
+				least = min(least, max(p[1], minValue))
 			}
 		}
 	}
@@ -88,7 +88,7 @@ func valueAxis(lines []Line, unit result.Unit, mayBeLogarithmic bool) Axis {
 		a.From, a.logarithmic = a.Ticks[0].At, true
 		return a
 	}
-	if most < leastValue {
+	if most < minValue {
 		most = 1
 	}
 	factor, name := unit.Scale(most)

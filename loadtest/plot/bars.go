@@ -33,11 +33,11 @@ type Bar struct {
 
 // The measures of bars, in pixels.
 const (
-	leastColumn = 360.0
-	columnGap   = 44.0
-	barPitch    = 36.0
-	barHeight   = 9.0
-	groupHead   = 42.0
+	minColumn = 360.0
+	columnGap = 44.0
+	barPitch  = 36.0
+	barHeight = 9.0
+	groupHead = 42.0
 )
 
 // SVG implements Plot. The groups stand side by side as far as the width allows.
@@ -45,7 +45,7 @@ func (b Bars) SVG(width int) []byte {
 	c := &canvas{width: float64(width)}
 	y := c.heading(b.Title, b.Note)
 	inside := c.width - 2*margin + columnGap
-	columns := max(min(int(inside/(leastColumn+columnGap)), len(b.Groups)), 1)
+	columns := max(min(int(inside/(minColumn+columnGap)), len(b.Groups)), 1)
 	pitch, bottom := inside/float64(columns), y
 	for i, g := range b.Groups {
 		if i%columns == 0 {

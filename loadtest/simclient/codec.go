@@ -67,7 +67,7 @@ type Message struct {
 	put     func(b []byte, id uint64)
 	peer    PeerProtocol // if it is set, it makes each frame anew
 
-	others, seat uint64 // The conversations of one connection take turns with the ids.
+	others, membership uint64 // The conversations of one connection take turns with the ids.
 }
 
 // Numbered returns the frame of the nth message. It is valid until the next call.
@@ -76,7 +76,7 @@ func (m *Message) Numbered(n uint64) []byte {
 		m.frame = m.peer.AppendMessage(m.frame[:0], n, m.Text)
 		return m.frame
 	}
-	m.put(m.id, FirstID+n*(1+m.others)+m.seat)
+	m.put(m.id, FirstID+n*(1+m.others)+m.membership)
 	for i := len(m.request) - 1; i >= 0; i, n = i-1, n>>4 {
 		m.request[i] = "0123456789abcdef"[n&15]
 	}

@@ -22,11 +22,11 @@ type call struct {
 
 // AddMembership lets the person's connection serve a member of another conversation, which needs no script and no link. Call it before the
 // first message.
-func (u *User) AddMembership(seat *User) {
+func (u *User) AddMembership(membership *User) {
 	if u.memberships == nil {
 		u.memberships = []*User{u}
 	}
-	u.memberships, seat.host = append(u.memberships, seat), u
+	u.memberships, membership.host = append(u.memberships, membership), u
 }
 
 // Memberships returns the person in each of their conversations, beginning with themselves.
@@ -50,9 +50,9 @@ func (u *User) membershipOf(channel []byte) *User {
 	if string(channel) == u.conversation.channel {
 		return u
 	}
-	for _, seat := range u.memberships {
-		if string(channel) == seat.conversation.channel {
-			return seat
+	for _, membership := range u.memberships {
+		if string(channel) == membership.conversation.channel {
+			return membership
 		}
 	}
 	return nil
@@ -63,8 +63,8 @@ func (u *User) Send() error {
 	if u.memberships == nil {
 		return u.conversation.Send()
 	}
-	for _, seat := range u.memberships {
-		if err := seat.conversation.Send(); err != nil {
+	for _, membership := range u.memberships {
+		if err := membership.conversation.Send(); err != nil {
 			return err
 		}
 	}
@@ -77,8 +77,8 @@ func (u *User) Seq() uint64 { return max(u.seq, u.Host().first[u.conversation.ch
 // Positions returns how far the person has received each channel, as an SDK sends it when it connects again.
 func (u *User) Positions() (all []*Position) {
 	for _, at := range u.first {
-		if seat := u.membershipOf([]byte(at.Channel)); seat != nil {
-			at.Seq = seat.Seq()
+		if membership := u.membershipOf([]byte(at.Channel)); membership != nil {
+			at.Seq = membership.Seq()
 		}
 		all = append(all, &at)
 	}
@@ -115,12 +115,12 @@ func (u *User) Leave() {
 
 // resume goes on in all conversations when the script is done.
 func (u *User) resume() {
-	for _, seat := range u.Memberships() {
+	for _, membership := range u.Memberships() {
 		if u.away {
-			_, seat.missed = seat.conversation.Checker.Span()
-			seat.since = u.conversation.config.Now()
+			_, membership.missed = membership.conversation.Checker.Span()
+			membership.since = u.conversation.config.Now()
 		}
-		seat.resendUnacked()
+		membership.resendUnacked()
 	}
 	u.away = false
 }

@@ -39,8 +39,8 @@ func (u *User) Recovered() bool { return u.recovered }
 func (u *User) Disconnected() {
 	u.Script = slices.DeleteFunc(u.Script, func(s Step) bool { return s.Once })
 	u.greeted, u.answered, u.out = false, 0, u.out[:0]
-	for _, seat := range u.Memberships() {
-		seat.recovered = false
+	for _, membership := range u.Memberships() {
+		membership.recovered = false
 	}
 }
 
@@ -56,9 +56,9 @@ func (u *User) resendUnacked() {
 
 // Subscribed implements Hearer.
 func (u *User) Subscribed(at Position, result *protocol.SubscribeResult) error {
-	seat := u.membershipOf([]byte(at.Channel))
-	if seat != nil && result.GetWasRecovering() && !result.Recovered {
-		return fmt.Errorf("cannot recover from %+v: the server goes on at %+v", seat.Position(), at)
+	membership := u.membershipOf([]byte(at.Channel))
+	if membership != nil && result.GetWasRecovering() && !result.Recovered {
+		return fmt.Errorf("cannot recover from %+v: the server goes on at %+v", membership.Position(), at)
 	}
 	if _, known := u.first[at.Channel]; !known {
 		if u.first == nil {
@@ -66,8 +66,8 @@ func (u *User) Subscribed(at Position, result *protocol.SubscribeResult) error {
 		}
 		u.first[at.Channel] = at
 	}
-	if seat != nil && result.GetRecovered() {
-		seat.recovered = true
+	if membership != nil && result.GetRecovered() {
+		membership.recovered = true
 	}
 	return nil
 }

@@ -270,8 +270,8 @@ func (u *User) Next(now int64) ([]byte, error) {
 		if u.message, err = u.Codec().Message(c.config.Run, c.id, c.config.TextBytes); err != nil {
 			return nil, fmt.Errorf("%s: %w", u.Name, err)
 		}
-		if seats := u.Host().memberships; seats != nil {
-			u.message.others, u.message.seat = uint64(len(seats)-1), uint64(slices.Index(seats, u))
+		if memberships := u.Host().memberships; memberships != nil {
+			u.message.others, u.message.membership = uint64(len(memberships)-1), uint64(slices.Index(memberships, u))
 		}
 	}
 	n := c.Checker.Send(u.member, u.message.Text, now)
@@ -335,8 +335,8 @@ func (u *User) Refused(id, code uint32, sentence []byte) error {
 // Acked implements Hearer.
 func (u *User) Acked(id uint32, seq uint64) error {
 	n, now := uint64(id)-FirstID, u.now
-	if seats := uint64(len(u.memberships)); seats > 0 {
-		u, n = u.memberships[n%seats], n/seats
+	if memberships := uint64(len(u.memberships)); memberships > 0 {
+		u, n = u.memberships[n%memberships], n/memberships
 	}
 	at, ok := u.conversation.Checker.Acked(u.member, n, seq)
 	if t := u.conversation.config.Times; ok && t != nil {
@@ -354,8 +354,8 @@ func (u *User) Acked(id uint32, seq uint64) error {
 
 // Received implements Hearer.
 func (u *User) Received(channel []byte, seq uint64, text []byte) error {
-	if seat := u.membershipOf(channel); seat != nil {
-		seat.heard(seq, text, u.now)
+	if membership := u.membershipOf(channel); membership != nil {
+		membership.heard(seq, text, u.now)
 	} else if at, known := u.first[string(channel)]; known { // The person's own log.
 		at.Seq = seq
 		u.first[at.Channel] = at

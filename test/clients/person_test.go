@@ -17,13 +17,13 @@ type person struct {
 	id     string
 }
 
-// crowd numbers the people of a run, so that tests on the same server do not share
+// userCounter numbers the people of a run, so that tests on the same server do not share
 // users.
-var crowd atomic.Uint64
+var userCounter atomic.Uint64
 
 // people returns new users.
 func (s *server) people(tenant string, names ...string) []*person {
-	n := crowd.Add(1)
+	n := userCounter.Add(1)
 	var all []*person
 	for _, name := range names {
 		all = append(all, &person{s, tenant, fmt.Sprintf("%s-%d", name, n)})
@@ -91,7 +91,7 @@ func (p *person) awaitDialog(t *testing.T, conversation uint64) {
 // additional fields of Groups.Create.
 func (p *person) group(t testing.TB, settings object, members ...*person) uint64 {
 	t.Helper()
-	req := object{"request_id": fmt.Sprintf("group-%d", crowd.Add(1)), "name": "a group", "join_rule": "OPEN"}
+	req := object{"request_id": fmt.Sprintf("group-%d", userCounter.Add(1)), "name": "a group", "join_rule": "OPEN"}
 	for name, value := range settings {
 		req[name] = value
 	}

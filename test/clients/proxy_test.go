@@ -70,13 +70,13 @@ func openProxy(s *server) (*proxy, error) {
 }
 
 // webSocket returns the server's address through the link.
-func (pro *proxy) webSocket() string { return pro.server.webSocket(pro.listener.Addr().String()) }
+func (px *proxy) webSocket() string { return px.server.webSocket(px.listener.Addr().String()) }
 
 // close closes the link and all of its connections.
-func (pro *proxy) close() error {
-	pro.change(func() { pro.over = true })
-	err := pro.listener.Close()
-	pro.cut(rst)
+func (px *proxy) close() error {
+	px.change(func() { px.over = true })
+	err := px.listener.Close()
+	px.cut(rst)
 	if errors.Is(err, net.ErrClosed) {
 		return nil
 	}
@@ -84,10 +84,10 @@ func (pro *proxy) close() error {
 }
 
 // cut ends all current connections.
-func (pro *proxy) cut(how closeMode) {
+func (px *proxy) cut(how closeMode) {
 	var all []*proxyConn
-	pro.change(func() {
-		for p := range pro.pairs {
+	px.change(func() {
+		for p := range px.pairs {
 			all = append(all, p)
 		}
 	})
@@ -97,52 +97,52 @@ func (pro *proxy) cut(how closeMode) {
 }
 
 // breakEvery gives each connection a fault, or none if make is nil.
-func (pro *proxy) breakEvery(make func() fault) { pro.change(func() { pro.always = make }) }
+func (px *proxy) breakEvery(make func() fault) { px.change(func() { px.always = make }) }
 
 // refuse starts or stops refusing new connections.
-func (pro *proxy) refuse(yes bool) { pro.change(func() { pro.refusing = yes }) }
+func (px *proxy) refuse(yes bool) { px.change(func() { px.refusing = yes }) }
 
 // pause holds back the bytes of a direction, or lets them continue.
-func (pro *proxy) pause(d direction, yes bool) { pro.change(func() { pro.paused[d] = yes }) }
+func (px *proxy) pause(d direction, yes bool) { px.change(func() { px.paused[d] = yes }) }
 
 // swallow pauses or resumes both directions. While they are paused, clients can connect
 // but get no answer.
-func (pro *proxy) swallow(yes bool) {
-	pro.pause(up, yes)
-	pro.pause(down, yes)
+func (px *proxy) swallow(yes bool) {
+	px.pause(up, yes)
+	px.pause(down, yes)
 }
 
-func (pro *proxy) accept() {
+func (px *proxy) accept() {
 	for {
-		client, err := pro.listener.Accept()
+		client, err := px.listener.Accept()
 		if err != nil {
 			return // The link was closed.
 		}
 		var refused bool
-		pro.read(func() { refused = pro.refusing || pro.over })
+		px.read(func() { refused = px.refusing || px.over })
 		if refused {
 			hangUp(client, rst)
 			continue
 		}
-		go pro.connect(client)
+		go px.connect(client)
 	}
 }
 
-func (pro *proxy) connect(client net.Conn) {
-	address, _, _ := pro.server.address()
+func (px *proxy) connect(client net.Conn) {
+	address, _, _ := px.server.address()
 	upstream, err := net.Dial("tcp", address)
 	if err != nil {
 		hangUp(client, rst) // The server is down. A client would see the same without the link.
 		return
 	}
-	p := &proxyConn{proxy: pro, client: client, upstream: upstream}
+	p := &proxyConn{proxy: px, client: client, upstream: upstream}
 	var over, thin bool
-	pro.change(func() {
-		if pro.always != nil {
-			p.fault = pro.always()
+	px.change(func() {
+		if px.always != nil {
+			p.fault = px.always()
 		}
-		over, thin = pro.over, pro.thin
-		pro.pairs[p] = true
+		over, thin = px.over, px.thin
+		px.pairs[p] = true
 	})
 	if thin {
 		_ = upstream.(*net.TCPConn).SetReadBuffer(thinBuffer) // If this fails, the test only takes longer.

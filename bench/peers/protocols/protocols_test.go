@@ -14,15 +14,15 @@ import (
 // transcript records a client's actions in the format of the files in testdata.
 type transcript struct{ lines []string }
 
-func (tra *transcript) add(format string, args ...any) error {
-	tra.lines = append(tra.lines, fmt.Sprintf(format, args...))
+func (tr *transcript) add(format string, args ...any) error {
+	tr.lines = append(tr.lines, fmt.Sprintf(format, args...))
 	return nil
 }
 
-func (tra *transcript) Send(b []byte)              { _ = tra.add("client %q", b) } // It never fails.
-func (tra *transcript) Ready() error               { return tra.add("ready") }
-func (tra *transcript) Acked(n uint64) error       { return tra.add("acked %d", n) }
-func (tra *transcript) Received(text []byte) error { return tra.add("heard %q", text) }
+func (tr *transcript) Send(b []byte)              { _ = tr.add("client %q", b) } // It never fails.
+func (tr *transcript) Ready() error               { return tr.add("ready") }
+func (tr *transcript) Acked(n uint64) error       { return tr.add("acked %d", n) }
+func (tr *transcript) Received(text []byte) error { return tr.add("heard %q", text) }
 
 // Each file is the beginning of a connection to the real server, in the version that README.md names. Its first line has the client's
 // fields. The test plays the lines "server" and "send", and the client has to produce all others.

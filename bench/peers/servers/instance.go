@@ -24,8 +24,8 @@ const (
 	stopTimeout = 10 * time.Second
 	// askEvery is the pause between two questions whether a server is ready.
 	askEvery = 20 * time.Millisecond
-	// lastWordsBytes is how much of a program's output an error shows.
-	lastWordsBytes = 600
+	// outputTailBytes is how much of a program's output an error shows.
+	outputTailBytes = 600
 )
 
 // instance holds the directory and the processes of one peer.
@@ -43,19 +43,19 @@ type process struct {
 }
 
 // command returns a command that runs in the site's folder. It does not outlive this program, and Ctrl-C does not reach it.
-func (ins *instance) command(program string, args ...string) *exec.Cmd {
+func (inst *instance) command(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
-	cmd.Dir, cmd.SysProcAttr = ins.dir, &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.Dir, cmd.SysProcAttr = inst.dir, &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	// Kith sets this for itself, and it saves a sixth of its time. Where memory counts, Go's default is the better one.
-	if cmd.Env = os.Environ(); !ins.Idle && os.Getenv("GOGC") == "" {
+	if cmd.Env = os.Environ(); !inst.Idle && os.Getenv("GOGC") == "" {
 		cmd.Env = append(cmd.Env, "GOGC=200")
 	}
 	return cmd
 }
 
 // launch starts a process. It is ended by the signal that it gets when this program dies.
-func (ins *instance) launch(cmd *exec.Cmd) error {
-	log, err := os.Create(filepath.Join(ins.dir, filepath.Base(cmd.Path)+".out"))
+func (inst *instance) launch(cmd *exec.Cmd) error {
+	log, err := os.Create(filepath.Join(inst.dir, filepath.Base(cmd.Path)+".out"))
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (ins *instance) launch(cmd *exec.Cmd) error {
 		return errors.Join(err, log.Close())
 	}
 	p := &process{cmd, log.Name(), make(chan struct{})}
-	ins.processes = append(ins.processes, p)
+	inst.processes = append(inst.processes, p)
 	go func() { // Until the process ends; stop waits for that.
 		_ = cmd.Wait() // ProcessState says how.
 		close(p.ended)
@@ -81,12 +81,12 @@ func runCommand(cmd *exec.Cmd) error {
 }
 
 func outputTail(out []byte) []byte {
-	return bytes.Join(bytes.Fields(out[max(len(out)-lastWordsBytes, 0):]), []byte{' '})
+	return bytes.Join(bytes.Fields(out[max(len(out)-outputTailBytes, 0):]), []byte{' '})
 }
 
 // exitError returns an error if a process has ended.
-func (ins *instance) exitError() error {
-	for _, p := range ins.processes {
+func (inst *instance) exitError() error {
+	for _, p := range inst.processes {
 		select {
 		case <-p.ended:
 			out, _ := os.ReadFile(p.log) // The error is useful without it.
@@ -98,37 +98,37 @@ func (ins *instance) exitError() error {
 }
 
 // stop ends all processes, the last one first, and deletes the folder.
-func (ins *instance) stop() error {
-	err := ins.exitError()
-	for _, p := range slices.Backward(ins.processes) {
+func (inst *instance) stop() error {
+	err := inst.exitError()
+	for _, p := range slices.Backward(inst.processes) {
 		_ = p.Process.Signal(p.SysProcAttr.Pdeathsig)                          // It may have ended already.
 		killer := time.AfterFunc(stopTimeout, func() { _ = p.Process.Kill() }) // Likewise.
 		<-p.ended
 		killer.Stop()
 	}
-	return errors.Join(err, os.RemoveAll(ins.dir))
+	return errors.Join(err, os.RemoveAll(inst.dir))
 }
 
 // write writes a file into the site's folder.
-func (ins *instance) write(name, format string, args ...any) error {
-	return os.WriteFile(filepath.Join(ins.dir, name), fmt.Appendf(nil, format, args...), 0o600)
+func (inst *instance) write(name, format string, args ...any) error {
+	return os.WriteFile(filepath.Join(inst.dir, name), fmt.Appendf(nil, format, args...), 0o600)
 }
 
 // await asks until ready has no error. It gives up if a process ends, which stop then reports.
-func (ins *instance) await(ctx context.Context, ready func(context.Context) error) error {
+func (inst *instance) await(ctx context.Context, ready func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for {
 		err := ready(ctx)
-		if err == nil || ins.exitError() != nil || ctx.Err() != nil {
+		if err == nil || inst.exitError() != nil || ctx.Err() != nil {
 			return err
 		}
 		time.Sleep(askEvery)
 	}
 }
 
-func (ins *instance) awaitPort(ctx context.Context, address string) error {
-	return ins.await(ctx, func(ctx context.Context) error {
+func (inst *instance) awaitPort(ctx context.Context, address string) error {
+	return inst.await(ctx, func(ctx context.Context) error {
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 		if err != nil {
 			return err
@@ -168,7 +168,7 @@ func post(ctx context.Context, url string, request any) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, resp.Body.Close()) }()
-	if body, err = io.ReadAll(io.LimitReader(resp.Body, lastWordsBytes)); resp.StatusCode != http.StatusOK {
+	if body, err = io.ReadAll(io.LimitReader(resp.Body, outputTailBytes)); resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s answers %s: %s", req.URL.Path, resp.Status, outputTail(body))
 	}
 	return err

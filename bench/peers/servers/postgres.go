@@ -39,32 +39,32 @@ type database struct {
 }
 
 // startPostgres starts one that syncs each commit, as by default. It writes nothing for replicas.
-func (ins *instance) startPostgres(ctx context.Context) (db database, err error) {
+func (inst *instance) startPostgres(ctx context.Context) (db database, err error) {
 	ports, err := freePorts(1)
 	if err != nil {
 		return db, err
 	}
-	db = database{ports[0], filepath.Join(ins.dir, "postgres")}
-	owner, err := ins.folderOfPostgres(db.dir)
+	db = database{ports[0], filepath.Join(inst.dir, "postgres")}
+	owner, err := inst.folderOfPostgres(db.dir)
 	if err != nil {
 		return db, fmt.Errorf("make a folder for PostgreSQL: %w", err)
 	}
-	create := ins.command(postgresProgram("initdb"), "--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--locale=C", db.dir)
+	create := inst.command(postgresProgram("initdb"), "--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--locale=C", db.dir)
 	create.SysProcAttr.Credential = owner
 	if err := runCommand(create); err != nil {
 		return db, err
 	}
-	serve := ins.command(postgresProgram("postgres"), "-D", db.dir, "-k", db.dir, "-h", "127.0.0.1", "-p", fmt.Sprint(db.port),
+	serve := inst.command(postgresProgram("postgres"), "-D", db.dir, "-k", db.dir, "-h", "127.0.0.1", "-p", fmt.Sprint(db.port),
 		"-c", "shared_buffers=256MB", "-c", "wal_level=minimal", "-c", "max_wal_senders=0")
 	serve.SysProcAttr.Credential, serve.SysProcAttr.Pdeathsig = owner, syscall.SIGQUIT // At once, with its children and its shared memory.
-	if err := ins.launch(serve); err != nil {
+	if err := inst.launch(serve); err != nil {
 		return db, err
 	}
-	return db, ins.await(ctx, func(context.Context) error { return runCommand(ins.psql(db, "--command", "select 1")) })
+	return db, inst.await(ctx, func(context.Context) error { return runCommand(inst.psql(db, "--command", "select 1")) })
 }
 
 // folderOfPostgres makes a folder and returns its owner, or nil for this user. PostgreSQL refuses to run as root.
-func (ins *instance) folderOfPostgres(dir string) (*syscall.Credential, error) {
+func (inst *instance) folderOfPostgres(dir string) (*syscall.Credential, error) {
 	if err := os.Mkdir(dir, 0o700); err != nil || os.Getuid() != 0 {
 		return nil, err
 	}
@@ -77,10 +77,10 @@ func (ins *instance) folderOfPostgres(dir string) (*syscall.Credential, error) {
 	if err := errors.Join(noUID, noGID); err != nil {
 		return nil, err
 	}
-	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, errors.Join(os.Chmod(ins.dir, 0o711), os.Chown(dir, uid, gid))
+	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, errors.Join(os.Chmod(inst.dir, 0o711), os.Chown(dir, uid, gid))
 }
 
-func (ins *instance) psql(db database, args ...string) *exec.Cmd {
+func (inst *instance) psql(db database, args ...string) *exec.Cmd {
 	connect := []string{"--no-psqlrc", "--set", "ON_ERROR_STOP=1", "--host", db.dir, "--port", fmt.Sprint(db.port), "--username", "postgres"}
-	return ins.command(postgresProgram("psql"), append(connect, args...)...)
+	return inst.command(postgresProgram("psql"), append(connect, args...)...)
 }

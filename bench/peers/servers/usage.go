@@ -15,8 +15,8 @@ const clockTick = 10 * time.Millisecond
 
 // Usage implements loadtest.Peer. It counts all processes of the site and their descendants, also those that have ended. Memory is their
 // proportional share, because the resident sizes of a database's processes would count its shared buffers many times.
-func (ins *instance) Usage() (u loadtest.Usage, err error) {
-	if err := ins.exitError(); err != nil {
+func (inst *instance) Usage() (u loadtest.Usage, err error) {
+	if err := inst.exitError(); err != nil {
 		return u, err
 	}
 	all, err := procfs.AllProcs()
@@ -31,7 +31,7 @@ func (ins *instance) Usage() (u loadtest.Usage, err error) {
 			continue // It has ended meanwhile.
 		}
 		children[stat.PPID] = append(children[stat.PPID], stat)
-		if slices.ContainsFunc(ins.processes, func(own *process) bool { return own.Process.Pid == p.PID }) {
+		if slices.ContainsFunc(inst.processes, func(own *process) bool { return own.Process.Pid == p.PID }) {
 			family = append(family, stat)
 		}
 	}

@@ -137,9 +137,9 @@ type Party struct {
 const (
 	// Browsers is the name of the services of Web Push.
 	Browsers = "The maker of your browser"
-	// StandIn is the name of the translator and the transcriber of kith dev.
-	StandIn = "A stand-in, which only pretends"
-	ownName = "A service of the operator"
+	// FakeName is the name of the translator and the transcriber of kith dev.
+	FakeName = "A stand-in, which only pretends"
+	ownName  = "A service of the operator"
 )
 
 // DisplayName returns what people are told that the party is called, and whether it runs on this machine.

@@ -54,7 +54,7 @@ func TestRegister_ShowsOnlyDomains(t *testing.T) {
 }
 
 func TestTranslations_AreComplete(t *testing.T) {
-	texts := []string{Browsers, StandIn, ownName}
+	texts := []string{Browsers, FakeName, ownName}
 	for _, u := range uses {
 		texts = append(texts, u.title, u.purpose)
 		for _, f := range u.Fields() {

@@ -55,7 +55,7 @@ func (s *Server) chat(ctx context.Context, w http.ResponseWriter, body []byte) {
 		message["content"], message["tool_calls"] = nil, calls
 	}
 	reply(w, object{
-		"id": "chatcmpl-standin", "object": "chat.completion", "created": created, "model": req.Model, "usage": usage,
+		"id": "chatcmpl-fake", "object": "chat.completion", "created": created, "model": req.Model, "usage": usage,
 		"choices": []object{{"index": 0, "message": message, "logprobs": nil, "finish_reason": finish}},
 	})
 }
@@ -109,7 +109,7 @@ func (req *chatRequest) run(pieces iter.Seq[string], calls []llm.ToolCall, write
 
 func (s *Server) stream(ctx context.Context, w http.ResponseWriter, req *chatRequest, pieces iter.Seq[string], calls []llm.ToolCall) {
 	w.Header().Set("Content-Type", "text/event-stream; charset=utf-8")
-	head := fmt.Sprintf(`data: {"id":"chatcmpl-standin","object":"chat.completion.chunk","created":%d,"model":%s,`, created, encode(req.Model))
+	head := fmt.Sprintf(`data: {"id":"chatcmpl-fake","object":"chat.completion.chunk","created":%d,"model":%s,`, created, encode(req.Model))
 	noUsage, control := "", http.NewResponseController(w)
 	if req.Options.Usage {
 		noUsage = `,"usage":null`

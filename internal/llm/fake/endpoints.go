@@ -95,7 +95,7 @@ func moderate(w http.ResponseWriter, body []byte) {
 			"flagged": slices.ContainsFunc(categories, has), "categories": flags, "category_scores": scores, "category_applied_input_types": types,
 		})
 	}
-	reply(w, object{"id": "modr-standin", "model": cmp.Or(req.Model, Model), "results": results})
+	reply(w, object{"id": "modr-fake", "model": cmp.Or(req.Model, Model), "results": results})
 }
 
 func transcribe(w http.ResponseWriter, r *http.Request) {

@@ -76,8 +76,8 @@ type receipt struct {
 
 // admit counts a question and begins its record. The context that it returns also ends when the question may not go on.
 func (api *API) admit(ctx context.Context, q *httpapi.AIRequest, a *assistants.Assistant, withTools bool) (context.Context, *admittedRequest, error) {
-	course := api.Worker.NewPipeline(a, q.Caller, q.Call)
-	switch refusal, err := course.Admit(&pb.AdmitQuestionRequest{WithTools: withTools}); {
+	pipeline := api.Worker.NewPipeline(a, q.Caller, q.Call)
+	switch refusal, err := pipeline.Admit(&pb.AdmitQuestionRequest{WithTools: withTools}); {
 	case err != nil:
 		return nil, nil, err
 	case refusal != 0:
@@ -85,7 +85,7 @@ func (api *API) admit(ctx context.Context, q *httpapi.AIRequest, a *assistants.A
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	checked := make(chan struct{})
-	u := &admittedRequest{Pipeline: course, api: api, q: q, stop: func() { cancel(nil); <-checked }}
+	u := &admittedRequest{Pipeline: pipeline, api: api, q: q, stop: func() { cancel(nil); <-checked }}
 	go func() { // It ends with stop, or with the inquiry.
 		defer close(checked)
 		for tick := time.Tick(checkEvery); ; {

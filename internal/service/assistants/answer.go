@@ -178,8 +178,8 @@ func (a *answer) readHistory() (err error) {
 }
 
 // questionText returns the question with the texts that were forwarded for it.
-func questionText(talk *pb.TalkResponse) string {
-	return strings.Join(append(slices.Clone(talk.Forwarded), talk.Question), "\n")
+func questionText(history *pb.TalkResponse) string {
+	return strings.Join(append(slices.Clone(history.Forwarded), history.Question), "\n")
 }
 
 // reviewQuestion returns the ending of a question that must not go to the model, or 0.

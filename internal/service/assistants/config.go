@@ -54,8 +54,8 @@ type Config struct {
 }
 
 const (
-	defaultStreams, mostStreams = 100, 10_000
-	defaultContext, mostContext = 32 << 10, 512 << 10
+	defaultStreams, maxStreams  = 100, 10_000
+	defaultContext, maxContext  = 32 << 10, 512 << 10
 	maxNameBytes, maxAboutBytes = 64, 280
 	maxInstructionBytes         = 32 << 10
 	longestSilence              = 30 * time.Second
@@ -77,9 +77,9 @@ func (c Config) Validate(name string) error {
 	check(len(c.About) <= maxAboutBytes, "about has at most %d bytes", maxAboutBytes)
 	check(len(c.Instructions) <= maxInstructionBytes, "instructions have at most %d bytes", maxInstructionBytes)
 	check(c.Privacy == "" || strings.HasPrefix(c.Privacy, "https://"), "privacy must be a link that begins with https://")
-	check(c.MaxStreams >= 0 && c.MaxStreams <= mostStreams, "max_streams must be from 1 to %d", mostStreams)
+	check(c.MaxStreams >= 0 && c.MaxStreams <= maxStreams, "max_streams must be from 1 to %d", maxStreams)
 	check(c.MaxTokens >= 0, "max_tokens must not be negative")
-	check(c.ContextBytes >= 0 && c.ContextBytes <= mostContext, "context_bytes must be at most %d KiB", mostContext>>10)
+	check(c.ContextBytes >= 0 && c.ContextBytes <= maxContext, "context_bytes must be at most %d KiB", maxContext>>10)
 	check(c.Silence >= 0 && c.Silence <= longestSilence, "silence must be at most %v", longestSilence)
 	for _, scope := range c.Withhold {
 		check(pb.Grant_Scope_value[strings.ToUpper(scope)] != 0, "withhold has %q; it may have conversation, messages, tags, area and recommendations", scope)

@@ -62,59 +62,59 @@ func (w *Worker) NewPipeline(a *Assistant, asker entity.Caller, as Caller) *Pipe
 	return c
 }
 
-func (pip *Pipeline) clearReceipt() {
-	item := pip.Assistant.Item
-	pip.Receipt = &pb.AnswerReceipt{Provider: item.Provider, Model: item.Model, Local: item.Local, Reviewers: pip.w.deps.Reviewers(pip.asker.Tenant)}
+func (pl *Pipeline) clearReceipt() {
+	item := pl.Assistant.Item
+	pl.Receipt = &pb.AnswerReceipt{Provider: item.Provider, Model: item.Model, Local: item.Local, Reviewers: pl.w.deps.Reviewers(pl.asker.Tenant)}
 }
 
 // Admit counts the question and begins its record, or returns why it is refused. One that was admitted must be settled.
-func (pip *Pipeline) Admit(req *pb.AdmitQuestionRequest) (refusal pb.Generated_Ending, _ error) {
-	req.Assistant, req.ServerStartedAt = pip.Assistant.Item.UserId, pip.w.startedAt
-	admitted, err := Call[*pb.AdmitQuestionResponse](pip.As, req)
+func (pl *Pipeline) Admit(req *pb.AdmitQuestionRequest) (refusal pb.Generated_Ending, _ error) {
+	req.Assistant, req.ServerStartedAt = pl.Assistant.Item.UserId, pl.w.startedAt
+	admitted, err := Call[*pb.AdmitQuestionResponse](pl.As, req)
 	if err != nil {
 		return 0, err
 	}
-	pip.use, pip.Strict, pip.Grants = admitted.Use, admitted.Strict, admitted.Grants
+	pl.use, pl.Strict, pl.Grants = admitted.Use, admitted.Strict, admitted.Grants
 	return admitted.Refusal, nil
 }
 
 // Review returns the ending of a question whose text must not go to the model, or 0. Somebody who only speaks of self-harm gets
 // their answer, and is offered help. still is as in review.Reviewer.WithPrecondition.
-func (pip *Pipeline) Review(ctx context.Context, text string, still func() error) (pb.Generated_Ending, error) {
-	verdict, err := pip.Reviewer.WithPrecondition(still).Question(ctx, text, pip.Strict)
-	if pip.Care = pip.Care || verdict.SelfHarm; !verdict.Blocked && err == nil {
+func (pl *Pipeline) Review(ctx context.Context, text string, still func() error) (pb.Generated_Ending, error) {
+	verdict, err := pl.Reviewer.WithPrecondition(still).Question(ctx, text, pl.Strict)
+	if pl.Care = pl.Care || verdict.SelfHarm; !verdict.Blocked && err == nil {
 		return 0, nil
 	}
-	return pip.Ending(verdict, llm.Result{}, err)
+	return pl.Ending(verdict, llm.Result{}, err)
 }
 
 // Acquire waits until the model has room. Call leave when the request to it has ended.
-func (pip *Pipeline) Acquire(ctx context.Context) (leave func(), err error) {
-	return pip.Assistant.Acquire(ctx, pip.asker.Ref())
+func (pl *Pipeline) Acquire(ctx context.Context) (leave func(), err error) {
+	return pl.Assistant.Acquire(ctx, pl.asker.Ref())
 }
 
 // Rules returns what the model must know about the person.
-func (pip *Pipeline) Rules() (rules []string) {
-	if pip.Strict {
+func (pl *Pipeline) Rules() (rules []string) {
+	if pl.Strict {
 		rules = append(rules, rulesForMinors)
-		pip.RecordDataKind(pb.AnswerReceipt_MINORITY)
+		pl.RecordDataKind(pb.AnswerReceipt_MINORITY)
 	}
-	if pip.Care {
+	if pl.Care {
 		rules = append(rules, rulesOfCare)
 	}
 	return rules
 }
 
 // RecordDataKind notes a kind of data that leaves the server.
-func (pip *Pipeline) RecordDataKind(field pb.AnswerReceipt_Field) {
-	if i, had := slices.BinarySearch(pip.Receipt.Fields, field); !had {
-		pip.Receipt.Fields = slices.Insert(pip.Receipt.Fields, i, field)
+func (pl *Pipeline) RecordDataKind(field pb.AnswerReceipt_Field) {
+	if i, had := slices.BinarySearch(pl.Receipt.Fields, field); !had {
+		pl.Receipt.Fields = slices.Insert(pl.Receipt.Fields, i, field)
 	}
 }
 
 // CheckConsent returns ErrWithdrawn once the consent or a grant of the question was taken back.
-func (pip *Pipeline) CheckConsent() error {
-	still, err := Call[*pb.StillAskedResponse](pip.As, &pb.StillAskedRequest{Use: pip.use})
+func (pl *Pipeline) CheckConsent() error {
+	still, err := Call[*pb.StillAskedResponse](pl.As, &pb.StillAskedRequest{Use: pl.use})
 	if err == nil && !still.Yes {
 		return ErrWithdrawn
 	}
@@ -122,35 +122,35 @@ func (pip *Pipeline) CheckConsent() error {
 }
 
 // RecordDisclosure notes in the record what the model is about to be shown, unless that may not be any more.
-func (pip *Pipeline) RecordDisclosure(messages []llm.Message) error {
-	if err := pip.CheckConsent(); err != nil {
+func (pl *Pipeline) RecordDisclosure(messages []llm.Message) error {
+	if err := pl.CheckConsent(); err != nil {
 		return err
 	}
-	pip.RecordDataKind(pb.AnswerReceipt_QUESTION)
-	if err := processors.Assistant(pip.Assistant.Item.Scopes).Admit(pip.Receipt.Fields); err != nil {
+	pl.RecordDataKind(pb.AnswerReceipt_QUESTION)
+	if err := processors.Assistant(pl.Assistant.Item.Scopes).Admit(pl.Receipt.Fields); err != nil {
 		return err
 	}
 	var parts []string
 	for _, m := range messages {
 		parts = append(parts, m.Role, m.Content)
 	}
-	pip.Outcome.Digest, _ = hex.DecodeString(pip.w.deps.Secret.HashedName(pip.asker.Tenant, "prompt", parts...)[1:]) // It is hexadecimal after its first character.
-	pip.Outcome.Fields, pip.Outcome.Sources = slices.Clone(pip.Receipt.Fields), uint32(len(pip.Receipt.Sources))
+	pl.Outcome.Digest, _ = hex.DecodeString(pl.w.deps.Secret.HashedName(pl.asker.Tenant, "prompt", parts...)[1:]) // It is hexadecimal after its first character.
+	pl.Outcome.Fields, pl.Outcome.Sources = slices.Clone(pl.Receipt.Fields), uint32(len(pl.Receipt.Sources))
 	return nil
 }
 
 // Chat asks the model, and counts its tokens.
-func (pip *Pipeline) Chat(ctx context.Context, req llm.Request, write func(string) error) (llm.Result, error) {
-	result, err := pip.Assistant.Client.Chat(ctx, req, write)
-	pip.Outcome.PromptTokens += uint32(result.PromptTokens)
-	pip.Outcome.AnswerTokens += uint32(result.CompletionTokens)
+func (pl *Pipeline) Chat(ctx context.Context, req llm.Request, write func(string) error) (llm.Result, error) {
+	result, err := pl.Assistant.Client.Chat(ctx, req, write)
+	pl.Outcome.PromptTokens += uint32(result.PromptTokens)
+	pl.Outcome.AnswerTokens += uint32(result.CompletionTokens)
 	return result, err
 }
 
 // Ending returns how an answer ends, or the error if that is none of a limit, of the reviewer or of a permission.
-func (pip *Pipeline) Ending(verdict moderation.Verdict, result llm.Result, err error) (pb.Generated_Ending, error) {
+func (pl *Pipeline) Ending(verdict moderation.Verdict, result llm.Result, err error) (pb.Generated_Ending, error) {
 	if verdict.Blocked {
-		pip.Outcome.Verdict = verdict.Category
+		pl.Outcome.Verdict = verdict.Category
 	}
 	switch {
 	case verdict.Blocked && verdict.SelfHarm:
@@ -174,12 +174,12 @@ func (pip *Pipeline) Ending(verdict moderation.Verdict, result llm.Result, err e
 }
 
 // Complete counts a question whose Outcome has its ending, and completes its record. texts may be nil.
-func (pip *Pipeline) Complete(texts *pb.UseTexts) {
-	pip.w.metrics.count(pip.Assistant, &pip.Outcome)
-	if pip.use == 0 {
+func (pl *Pipeline) Complete(texts *pb.UseTexts) {
+	pl.w.metrics.count(pl.Assistant, &pl.Outcome)
+	if pl.use == 0 {
 		return
 	}
-	if _, err := pip.As(&pb.SettleQuestionRequest{Use: pip.use, Outcome: &pip.Outcome, Texts: texts}); err != nil && !isRefusal(err) {
-		pip.w.deps.Log.Warn("the record of a question stays without its end", "error", err)
+	if _, err := pl.As(&pb.SettleQuestionRequest{Use: pl.use, Outcome: &pl.Outcome, Texts: texts}); err != nil && !isRefusal(err) {
+		pl.w.deps.Log.Warn("the record of a question stays without its end", "error", err)
 	}
 }

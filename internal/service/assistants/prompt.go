@@ -36,12 +36,12 @@ type prompt struct {
 }
 
 // buildPrompt reads what the grants allow, in the asker's name. What they may not read any more is left out.
-func (a *answer) buildPrompt(talk *pb.TalkResponse) (*prompt, error) {
+func (a *answer) buildPrompt(history *pb.TalkResponse) (*prompt, error) {
 	a.clearReceipt()
-	p := &prompt{answer: a, history: talk}
+	p := &prompt{answer: a, history: history}
 	var reads []*pb.ReadPassagesRequest
-	if talk.ReplyTo != 0 && slices.Contains(p.Assistant.Item.Scopes, pb.Grant_MESSAGES) {
-		reads = append(reads, &pb.ReadPassagesRequest{ConversationId: a.in.ID, Seqs: []uint64{talk.ReplyTo}})
+	if history.ReplyTo != 0 && slices.Contains(p.Assistant.Item.Scopes, pb.Grant_MESSAGES) {
+		reads = append(reads, &pb.ReadPassagesRequest{ConversationId: a.in.ID, Seqs: []uint64{history.ReplyTo}})
 	}
 	for _, g := range p.Grants {
 		if !p.GrantValid(g) {

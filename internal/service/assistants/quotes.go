@@ -70,50 +70,50 @@ func ReadsOf(g *pb.Grant) (reads []*pb.ReadPassagesRequest) {
 }
 
 // GrantValid reports whether a grant of the question has not run out since. One for a single question is used up by it.
-func (pip *Pipeline) GrantValid(g *pb.Grant) bool {
-	return g.Once || pip.w.node.Now().UnixMilli() < g.Until
+func (pl *Pipeline) GrantValid(g *pb.Grant) bool {
+	return g.Once || pl.w.node.Now().UnixMilli() < g.Until
 }
 
 // Read returns messages as the model may see them now. No text or name of others gets to it in another way but the talk. The
 // request must have its Bytes and Most. Posts are followed by their comments: each of the two gets half of the room, and
 // what the other does not need.
-func (pip *Pipeline) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, error) {
-	for _, g := range pip.Grants {
-		if pip.GrantValid(g) {
+func (pl *Pipeline) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, error) {
+	for _, g := range pl.Grants {
+		if pl.GrantValid(g) {
 			req.Grants = append(req.Grants, g.Id)
 		}
 	}
-	read, err := Call[*pb.ReadPassagesResponse](pip.As, req)
+	read, err := Call[*pb.ReadPassagesResponse](pl.As, req)
 	if err == nil && read.Discussed {
-		err = pip.addComments(req, read)
+		err = pl.addComments(req, read)
 	}
 	if err != nil {
 		return nil, err
 	}
 	// To refuse the question instead would let one message silence the assistant for a chat.
-	leaveOut(read, func(p *pb.Passage) bool { return pip.forbids(p.Text) })
-	read.Name = pip.unlessForbidden(read.Name)
+	leaveOut(read, func(p *pb.Passage) bool { return pl.forbids(p.Text) })
+	read.Name = pl.unlessForbidden(read.Name)
 	for _, p := range read.Passages {
-		p.From = pip.unlessForbidden(p.From)
+		p.From = pl.unlessForbidden(p.From)
 	}
 	return read, nil
 }
 
 // forbids reports whether the rules would block a text as a question.
-func (pip *Pipeline) forbids(text string) bool { return pip.Reviewer.Forbids(text, pip.Strict) }
+func (pl *Pipeline) forbids(text string) bool { return pl.Reviewer.Forbids(text, pl.Strict) }
 
 // unlessForbidden returns a name, or nothing if the rules forbid it.
-func (pip *Pipeline) unlessForbidden(name string) string {
-	if pip.forbids(name) {
+func (pl *Pipeline) unlessForbidden(name string) string {
+	if pl.forbids(name) {
 		return ""
 	}
 	return name
 }
 
-func (pip *Pipeline) addComments(req *pb.ReadPassagesRequest, posts *pb.ReadPassagesResponse) error {
+func (pl *Pipeline) addComments(req *pb.ReadPassagesRequest, posts *pb.ReadPassagesResponse) error {
 	rest, bytes := req.CloneVT(), bytesOf(posts.Passages)
 	rest.Comments, rest.Bytes, rest.Most = true, max(1, req.Bytes/2, req.Bytes-bytes), max(1, req.Most/2, req.Most-uint32(len(posts.Passages)))
-	comments, err := Call[*pb.ReadPassagesResponse](pip.As, rest)
+	comments, err := Call[*pb.ReadPassagesResponse](pl.As, rest)
 	if err != nil {
 		return err
 	}
@@ -140,23 +140,23 @@ func leaveOut(read *pb.ReadPassagesResponse, which func(*pb.Passage) bool) {
 }
 
 // SourceNumber gives a quote the number that it has in the receipt, or that Cite would give it.
-func (pip *Pipeline) SourceNumber(q *Quote) {
+func (pl *Pipeline) SourceNumber(q *Quote) {
 	if q.Where != nil {
-		q.Source, q.CommentOn = cmp.Or(pip.sourceOf(q.Where.ConversationId, q.Where.Seq), len(pip.Receipt.Sources)+1), pip.sourceOf(q.Where.Under, q.Where.Post)
+		q.Source, q.CommentOn = cmp.Or(pl.sourceOf(q.Where.ConversationId, q.Where.Seq), len(pl.Receipt.Sources)+1), pl.sourceOf(q.Where.Under, q.Where.Post)
 	}
 }
 
 // sourceOf returns the number of a message in the receipt, or 0.
-func (pip *Pipeline) sourceOf(in, seq uint64) int {
-	return 1 + slices.IndexFunc(pip.Receipt.Sources, func(s *pb.AnswerSource) bool { return s.ConversationId == in && s.Seq == seq })
+func (pl *Pipeline) sourceOf(in, seq uint64) int {
+	return 1 + slices.IndexFunc(pl.Receipt.Sources, func(s *pb.AnswerSource) bool { return s.ConversationId == in && s.Seq == seq })
 }
 
 // Cite notes in the receipt that the model is shown a quote, which has just got its number.
-func (pip *Pipeline) Cite(q Quote) {
-	if q.Source > len(pip.Receipt.Sources) {
-		pip.Receipt.Sources = append(pip.Receipt.Sources, q.Where)
+func (pl *Pipeline) Cite(q Quote) {
+	if q.Source > len(pl.Receipt.Sources) {
+		pl.Receipt.Sources = append(pl.Receipt.Sources, q.Where)
 	}
-	if pip.RecordDataKind(pb.AnswerReceipt_MESSAGES); q.From != "" || strings.Contains(q.Text, "@") {
-		pip.RecordDataKind(pb.AnswerReceipt_NAMES)
+	if pl.RecordDataKind(pb.AnswerReceipt_MESSAGES); q.From != "" || strings.Contains(q.Text, "@") {
+		pl.RecordDataKind(pb.AnswerReceipt_NAMES)
 	}
 }

@@ -31,8 +31,8 @@ import (
 	"kith/internal/workgroup"
 )
 
-// Follower is the name under which a Worker follows the journal.
-const Follower = "assistants"
+// ConsumerName is the name under which a Worker follows the journal.
+const ConsumerName = "assistants"
 
 // maxAnswers bounds the answers that are written or wait for their model. 20,000: some 200 MB. Others are asked for again.
 const maxAnswers = 20_000

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// sameLook is for how long looking at the same thing again is not recorded again.
-	sameLook = 10 * time.Minute
+	// inspectionDedupWindow is for how long looking at the same thing again is not recorded again.
+	inspectionDedupWindow = 10 * time.Minute
 	// pageSize is the length of a list, and maxPassed bounds the entities that are read for it. Some are
 	// in no list, such as people who were erased.
 	pageSize, maxPassed = 50, 1000
@@ -42,7 +42,7 @@ func (t tenant) recordInspection(reason string, about entity.Ref) error {
 	if l.at == nil {
 		l.at = map[entity.AuditRecord]time.Time{}
 	}
-	maps.DeleteFunc(l.at, func(_ entity.AuditRecord, at time.Time) bool { return time.Since(at) > sameLook })
+	maps.DeleteFunc(l.at, func(_ entity.AuditRecord, at time.Time) bool { return time.Since(at) > inspectionDedupWindow })
 	if _, recorded := l.at[i]; recorded {
 		return nil
 	}

@@ -21,8 +21,8 @@ import (
 
 // The console shows content only here, and only of the cases that are for the operator.
 
-// pieceBytes is how much of a file one answer has.
-const pieceBytes = 4 << 20
+// chunkBytes is how much of a file one answer has.
+const chunkBytes = 4 << 20
 
 // pendingCase is a report that awaits the operator's decision.
 type pendingCase struct {
@@ -153,16 +153,16 @@ func (c *Console) reportedFile(operator string, req fileChunkRequest) (fileChunk
 	if err != nil {
 		return fileChunk{}, err
 	}
-	from := int64(req.From) * pieceBytes
+	from := int64(req.From) * chunkBytes
 	if from >= f.Bytes {
 		return fileChunk{}, entity.Errorf(entity.Invalid, "the file has no such piece")
 	}
-	body, err := f.Open(from, min(pieceBytes, f.Bytes-from), func() error { return nil })
+	body, err := f.Open(from, min(chunkBytes, f.Bytes-from), func() error { return nil })
 	if err != nil {
 		return fileChunk{}, err
 	}
 	data, err := io.ReadAll(body)
-	return fileChunk{strings.ToLower(f.Kind.String()), f.Mime, data, from+pieceBytes < f.Bytes}, errors.Join(err, body.Close())
+	return fileChunk{strings.ToLower(f.Kind.String()), f.Mime, data, from+chunkBytes < f.Bytes}, errors.Join(err, body.Close())
 }
 
 type decideRequest struct {

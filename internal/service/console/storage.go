@@ -21,12 +21,12 @@ import (
 )
 
 const (
-	// censusRows is how many rows one question counts. So counting stops when nobody looks. 250,000 take
+	// statsRows is how many rows one question counts. So counting stops when nobody looks. 250,000 take
 	// about 50 ms (BenchmarkCrowd).
-	censusRows = 250_000
-	// censusLife is for how long a count is shown, for each question that it has taken. A large store is
+	statsRows = 250_000
+	// statsTTL is for how long a count is shown, for each question that it has taken. A large store is
 	// counted rarely.
-	censusLife = 10 * time.Second
+	statsTTL = 10 * time.Second
 	// maxBackups bounds the list of backups. The size of each takes a look at all of its files.
 	maxBackups = 100
 )
@@ -63,12 +63,12 @@ func (c *Console) storage(operator string, req tenantRequest) (all tables, err e
 	n := &c.stats
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.Done && time.Since(n.at) > time.Duration(n.pieces)*censusLife {
+	if n.Done && time.Since(n.at) > time.Duration(n.pieces)*statsTTL {
 		n.TableStats, n.pieces = entity.TableStats{}, 0
 	}
 	if !n.Done {
 		rows := c.Host.Storage.Snapshot()
-		err, n.at = errors.Join(n.Count(rows, censusRows), rows.Close()), time.Now()
+		err, n.at = errors.Join(n.Count(rows, statsRows), rows.Close()), time.Now()
 		n.pieces++
 	}
 	if all.At, all.Counted = n.at.UTC(), float64(n.Shards)/(entity.Shards+1); n.Done { // The server's own rows come last.

@@ -197,8 +197,8 @@ func (req *Request) path(seq uint64) string {
 }
 
 // file returns the path of a picture of a post or, without a seq, of the cover.
-func (req *Request) file(seq uint64, picture *pb.Image) string {
-	return req.path(seq) + "/" + url.PathEscape(picture.GetMedia().GetRef())
+func (req *Request) file(seq uint64, image *pb.Image) string {
+	return req.path(seq) + "/" + url.PathEscape(image.GetMedia().GetRef())
 }
 
 func after(cursor string) string {

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// cacheLife is how long a result is used again.
-	cacheLife = 24 * time.Hour
+	// cacheTTL is how long a result is used again.
+	cacheTTL = 24 * time.Hour
 	// cacheBytes bounds the results of all tenants: about 80,000 of the usual length.
 	cacheBytes = 32 << 20
 	// entryBytes is what an entry takes besides its text.
@@ -85,7 +85,7 @@ func (c *cache) get(k key, now time.Time) (result, bool) {
 }
 
 func (c *cache) put(k key, r result, now time.Time) {
-	n, e := k.name(), &entry{k.aead().Seal(nil, nil, []byte(r.text), nil), r.from, r.took, now.Add(cacheLife)}
+	n, e := k.name(), &entry{k.aead().Seal(nil, nil, []byte(r.text), nil), r.from, r.took, now.Add(cacheTTL)}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.entries[n] == nil {

@@ -22,10 +22,10 @@ func TestCache_NeedsOriginalAndExpires(t *testing.T) {
 			t.Error("another key has found the result")
 		}
 	}
-	if r, _ := c.get(k, now.Add(cacheLife-1)); r.text != "hello" {
+	if r, _ := c.get(k, now.Add(cacheTTL-1)); r.text != "hello" {
 		t.Errorf("got %q, want hello", r.text)
 	}
-	if _, known := c.get(k, now.Add(cacheLife)); known || c.bytes != 0 {
+	if _, known := c.get(k, now.Add(cacheTTL)); known || c.bytes != 0 {
 		t.Errorf("after a day the cache has %d bytes, want none", c.bytes)
 	}
 }

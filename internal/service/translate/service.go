@@ -43,8 +43,8 @@ const (
 	maxOwn = 3
 	// maxVisits bounds those of a tenant, with the ones that wait. Each holds one of http.max_conns.
 	maxVisits = 128
-	// turnTime bounds the wait for a turn, and callTime that for an entity.
-	turnTime, callTime = 10 * time.Second, 10 * time.Second
+	// slotTimeout bounds the wait for a turn, and callTimeout that for an entity.
+	slotTimeout, callTimeout = 10 * time.Second, 10 * time.Second
 )
 
 // Deps are the dependencies of a Desk.
@@ -264,7 +264,7 @@ func (v *request) acquireSlot(o *provider) (end func(), err error) {
 	select {
 	case o.slots <- struct{}{}:
 		return func() { <-o.slots }, nil
-	case <-time.After(turnTime):
+	case <-time.After(slotTimeout):
 	case <-v.ctx.Done():
 	}
 	return nil, refundableError{entity.Errorf(entity.Overloaded, "%s is busy; try again in a moment", o.name)}
@@ -297,7 +297,7 @@ func (v *request) callProvider(o *provider, do func(context.Context) error) erro
 }
 
 func call[Resp proto.Message](v *request, req proto.Message) (Resp, error) {
-	ctx, cancel := context.WithTimeoutCause(context.Background(), callTime, entity.Errorf(entity.Overloaded, "there was no answer in time; try again"))
+	ctx, cancel := context.WithTimeoutCause(context.Background(), callTimeout, entity.Errorf(entity.Overloaded, "there was no answer in time; try again"))
 	defer cancel()
 	return invoke.Call[Resp](ctx, v.Node, v.Registry, v.caller, req)
 }

@@ -19,8 +19,8 @@ const (
 	maxVoice, overrun = 5 * time.Minute, time.Second
 	// maxVoiceBytes bounds its file, which is in memory a few times: five minutes at 256 kbit/s.
 	maxVoiceBytes = 10 << 20
-	// leastSeconds is what each request costs that has its file fetched, whatever comes of it.
-	leastSeconds = 10
+	// minSeconds is what each request costs that has its file fetched, whatever comes of it.
+	minSeconds = 10
 	// maxTranscriptBytes is four times what the fastest speaker says in five minutes.
 	maxTranscriptBytes = 64 << 10
 )
@@ -50,7 +50,7 @@ func (v *request) transcribe() (*pb.TranscribeResponse, error) {
 		return nil, err
 	}
 	defer end()
-	if err := v.spend(leastSeconds); err != nil {
+	if err := v.spend(minSeconds); err != nil {
 		return nil, err
 	}
 	sound, err := v.loadRecording(original.Voice)
@@ -61,7 +61,7 @@ func (v *request) transcribe() (*pb.TranscribeResponse, error) {
 	r, known := v.cache.get(own, v.Steady())
 	if !known {
 		seconds := int(min(sound.Length, maxVoice).Round(time.Second) / time.Second)
-		err = v.withQuota(max(seconds-leastSeconds, 0), func() (err error) {
+		err = v.withQuota(max(seconds-minSeconds, 0), func() (err error) {
 			if err := v.recheck(original); err != nil {
 				return refundableError{err}
 			}

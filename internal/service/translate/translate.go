@@ -19,13 +19,13 @@ import (
 const (
 	// maxChars bounds a text: the longest post. The smallest quota has room for one.
 	maxChars = 5000
-	// leastChars is what a shorter text costs, because each request costs the operator something.
-	leastChars = 50
+	// minChars is what a shorter text costs, because each request costs the operator something.
+	minChars = 50
 	// A translation may have growth times the bytes of its original, and spareBytes more. English becomes three times
 	// as large in Hindi.
 	growth, spareBytes = 6, 256
-	// listLife is how long a translator's list of languages is used, and listRest how long it is not asked after a failure.
-	listLife, listRest = 10 * time.Minute, 5 * time.Second
+	// languagesTTL is how long a translator's list of languages is used, and listRest how long it is not asked after a failure.
+	languagesTTL, listRest = 10 * time.Minute, 5 * time.Second
 	// listTime bounds the wait for that list.
 	listTime = 5 * time.Second
 )
@@ -83,7 +83,7 @@ func (v *request) translate(language string) (*pb.TranslateResponse, error) {
 	own := v.cache.key(v.caller.Tenant, []byte(original.Text), v.scope(language, true))
 	r, known := v.cache.get(own, v.Steady())
 	if !known {
-		err := v.withQuota(max(chars, leastChars), func() (err error) {
+		err := v.withQuota(max(chars, minChars), func() (err error) {
 			r, err = v.sharedTranslation(original, language)
 			return err
 		})
@@ -224,7 +224,7 @@ func (v *request) targets() ([]string, error) {
 			}
 			return err
 		})
-		if l.until = now.Add(listLife); l.err != nil {
+		if l.until = now.Add(languagesTTL); l.err != nil {
 			l.until = v.Steady().Add(listRest)
 		}
 	}

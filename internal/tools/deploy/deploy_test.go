@@ -1,4 +1,5 @@
-// Package deploy checks the files in the folder deploy. It is here so that the server does not depend on the types of Kubernetes.
+// Package deploy tests the files in the top-level deploy directory. It is in the tools module so
+// that the server does not depend on the Kubernetes types.
 package deploy
 
 import (
@@ -51,7 +52,7 @@ func decode(t *testing.T) (m manifests) {
 	return m
 }
 
-func TestTheManifestsFitTheirSchema(t *testing.T) {
+func TestManifests_MatchSchema(t *testing.T) {
 	m := decode(t)
 	var got []string
 	for _, is := range []meta.TypeMeta{m.config.TypeMeta, m.clients.TypeMeta, m.nodes.TypeMeta, m.budget.TypeMeta, m.set.TypeMeta} {
@@ -62,7 +63,7 @@ func TestTheManifestsFitTheirSchema(t *testing.T) {
 	}
 }
 
-func TestWhatTheManifestsNameExists(t *testing.T) {
+func TestManifests_ReferencesResolve(t *testing.T) {
 	m := decode(t)
 	pod := m.set.Spec.Template
 	server := pod.Spec.Containers[0]
@@ -90,7 +91,7 @@ func TestWhatTheManifestsNameExists(t *testing.T) {
 	}
 }
 
-func TestSystemdFindsNoFaultInTheUnit(t *testing.T) {
+func TestSystemdUnit_Verifies(t *testing.T) {
 	unit := filepath.Join(t.TempDir(), "kith.service")
 	text := strings.NewReplacer("/usr/local/bin/kith", "/bin/true", "/bin/kill", "/bin/true").Replace(read(t, "kith.service")) // They must be installed.
 	if err := os.WriteFile(unit, []byte(text), 0o644); err != nil {

@@ -23,32 +23,32 @@ var (
 	policyPkg = module + "/actors/policy"
 
 	// The methods with the option gateway have no Feature. This function has a branch for each.
-	deskDir    = "internal/service/signin"
-	deskAnswer = "(*" + module + "/" + deskDir + ".Service).Answer"
+	serviceDir    = "internal/service/signin"
+	serviceAnswer = "(*" + module + "/" + serviceDir + ".Service).Answer"
 
 	// definitions is the key in code.parts of what features pass to entity.Define.
 	definitions = "definitions"
 )
 
-// code is the Go code of all features, with its types.
-type code struct {
+// codeIndex holds the type-checked Go code of all features.
+type codeIndex struct {
 	contract
-	bodies map[types.Object]piece  // of functions, and the values of package variables
-	keys   map[types.Object]string // the names of policy keys, by their variables
-	parts  map[string][]piece      // handlers and hooks, by the Go type of their request or event
+	bodies map[types.Object]fragment // of functions, and the values of package variables
+	keys   map[types.Object]string   // the names of policy keys, by their variables
+	parts  map[string][]fragment     // handlers and hooks, by the Go type of their request or event
 }
 
-// A piece is a piece of code.
-type piece struct {
+// fragment is a syntax node with its package.
+type fragment struct {
 	node ast.Node
 	pkg  *packages.Package
 }
 
-func (p piece) inDesk() bool { return p.pkg.PkgPath == module+"/"+deskDir }
+func (p fragment) inService() bool { return p.pkg.PkgPath == module+"/"+serviceDir }
 
 // loadCode reads the features as they are with the fresh files. It returns nil if there are none.
 // It accepts code that does not compile, because handlers are written after their types are generated.
-func loadCode(root string, c contract, fresh map[string][]byte) (*code, error) {
+func loadCode(root string, c contract, fresh map[string][]byte) (*codeIndex, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func loadCode(root string, c contract, fresh map[string][]byte) (*code, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the handlers: %w", err)
 	}
-	all := &code{c, map[types.Object]piece{}, map[types.Object]string{}, map[string][]piece{}}
+	all := &codeIndex{c, map[types.Object]fragment{}, map[types.Object]string{}, map[string][]fragment{}}
 	for pkg := range packages.Postorder(loaded) {
 		for _, file := range pkg.Syntax {
 			if strings.HasPrefix(pkg.PkgPath, module+"/") && !ast.IsGenerated(file) {
@@ -82,7 +82,7 @@ func loadCode(root string, c contract, fresh map[string][]byte) (*code, error) {
 func featureDirs(root string) (dirs []string, err error) {
 	files, err := find(root, ".go")
 	for _, name := range files {
-		if strings.HasSuffix(name, "_test.go") || !strings.HasPrefix(name, "actors/feature/") && !customServer.MatchString(name) && path.Dir(name) != deskDir {
+		if strings.HasSuffix(name, "_test.go") || !strings.HasPrefix(name, "actors/feature/") && !customServer.MatchString(name) && path.Dir(name) != serviceDir {
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join(root, name))
@@ -119,17 +119,17 @@ func isLibrary(name string) bool {
 	return !ownFolder.MatchString(name)
 }
 
-func (c *code) index(pkg *packages.Package, file *ast.File) {
+func (c *codeIndex) index(pkg *packages.Package, file *ast.File) {
 	ast.Inspect(file, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.FuncDecl:
 			if f, ok := pkg.TypesInfo.Defs[n.Name].(*types.Func); ok && n.Body != nil {
-				c.function(f, piece{n.Body, pkg})
+				c.function(f, fragment{n.Body, pkg})
 			}
 		case *ast.ValueSpec:
 			for i, value := range n.Values[:min(len(n.Values), len(n.Names))] {
 				if v := pkg.TypesInfo.Defs[n.Names[i]]; v != nil && v.Parent() == pkg.Types.Scope() {
-					c.variable(v, piece{value, pkg})
+					c.variable(v, fragment{value, pkg})
 				}
 			}
 		case *ast.CallExpr:
@@ -139,12 +139,12 @@ func (c *code) index(pkg *packages.Package, file *ast.File) {
 	})
 }
 
-func (c *code) function(f *types.Func, body piece) {
+func (c *codeIndex) function(f *types.Func, body fragment) {
 	// What the kernel's machinery refuses is the same for all methods. Helpers such as Paging count.
 	if !inKernel(body.pkg.PkgPath) || f.Exported() && f.Signature().Recv() == nil {
 		c.bodies[f] = body
 	}
-	if f.FullName() != deskAnswer {
+	if f.FullName() != serviceAnswer {
 		return
 	}
 	for request, m := range c.requests {
@@ -155,32 +155,32 @@ func (c *code) function(f *types.Func, body piece) {
 }
 
 // branch returns the statements of the gateway's function that run for a type of request.
-func branch(body piece, request string) (run []piece) {
+func branch(body fragment, request string) (run []fragment) {
 	is := func(e ast.Expr) bool { return goType(body.pkg.TypesInfo.TypeOf(e)) == request }
 	for _, s := range body.node.(*ast.BlockStmt).List {
 		switch s := s.(type) {
 		case *ast.TypeSwitchStmt:
 			for _, clause := range s.Body.List {
 				if list := clause.(*ast.CaseClause).List; len(list) == 1 && is(list[0]) {
-					return append(run, piece{clause, body.pkg})
+					return append(run, fragment{clause, body.pkg})
 				}
 			}
 			continue
 		case *ast.IfStmt:
 			if init, ok := s.Init.(*ast.AssignStmt); ok {
 				if test, ok := init.Rhs[0].(*ast.TypeAssertExpr); ok && is(test.Type) {
-					return append(run, piece{s, body.pkg})
+					return append(run, fragment{s, body.pkg})
 				} else if ok {
 					continue
 				}
 			}
 		}
-		run = append(run, piece{s, body.pkg})
+		run = append(run, fragment{s, body.pkg})
 	}
 	return nil // Another desk answers it.
 }
 
-func (c *code) variable(v types.Object, value piece) {
+func (c *codeIndex) variable(v types.Object, value fragment) {
 	if call, ok := value.node.(*ast.CallExpr); ok && len(call.Args) > 0 {
 		switch kernelCall(value.pkg.TypesInfo, call) {
 		case "NewInt", "NewDuration", "NewBool":
@@ -194,7 +194,7 @@ func (c *code) variable(v types.Object, value piece) {
 }
 
 // part notes a call that makes a handler, a hook or a definition.
-func (c *code) part(pkg *packages.Package, call *ast.CallExpr) {
+func (c *codeIndex) part(pkg *packages.Package, call *ast.CallExpr) {
 	if goType(pkg.TypesInfo.TypeOf(call)) != kernel+".Part" || len(call.Args) == 0 {
 		return
 	}
@@ -202,10 +202,10 @@ func (c *code) part(pkg *packages.Package, call *ast.CallExpr) {
 	case "Command", "Query", "Before", "After":
 		if f, ok := pkg.TypesInfo.TypeOf(call.Args[0]).(*types.Signature); ok && f.Params().Len() == 2 {
 			on := goType(f.Params().At(1).Type())
-			c.parts[on] = append(c.parts[on], piece{call.Args[0], pkg})
+			c.parts[on] = append(c.parts[on], fragment{call.Args[0], pkg})
 		}
 	case "Define", "": // Shared code wraps Define: conversation.Content.
-		c.parts[definitions] = append(c.parts[definitions], piece{call, pkg})
+		c.parts[definitions] = append(c.parts[definitions], fragment{call, pkg})
 	}
 }
 

@@ -57,14 +57,14 @@ func (s set) add(texts ...string) set {
 	return s
 }
 
-// A walk follows the code from a handler to everything that it names.
-type walk struct {
-	*code
+// walker follows the code from a handler to every declaration that it references.
+type walker struct {
+	*codeIndex
 	server string // whose hooks count, besides Kith's
 	own    bool   // it stays in the packages of the handler and of the hooks before it
 	seen   map[visit]bool
 
-	emitted, refusals map[site]bool
+	emitted, refusals map[effectSite]bool
 	limits            set
 }
 
@@ -77,26 +77,26 @@ type visit struct {
 // values has what variables stand for in a sentence.
 type values map[types.Object]string
 
-// A site is where code refuses or emits something.
-type site struct {
-	text string // the refusal, or the name of the event
-	at   token.Pos
-	desk bool // it is in the gateway, whose methods have no scripts
+// effectSite is a place where code returns a refusal or emits an event.
+type effectSite struct {
+	text    string // the refusal, or the name of the event
+	at      token.Pos
+	service bool // it is in the gateway, whose methods have no scripts
 }
 
-func (c *code) walkFrom(request, server string, own bool) *walk {
-	w := &walk{c, server, own, map[visit]bool{}, map[site]bool{}, map[site]bool{}, set{}}
+func (c *codeIndex) walkFrom(request, server string, own bool) *walker {
+	w := &walker{c, server, own, map[visit]bool{}, map[effectSite]bool{}, map[effectSite]bool{}, set{}}
 	w.run(request)
 	return w
 }
 
 // effectsOf returns the effects of all methods in a server.
-func (c *code) effectsOf(server string, shown map[string]effects) map[string]effects {
-	walks, users := map[string]*walk{}, map[site]int{}
+func (c *codeIndex) effectsOf(server string, shown map[string]effects) map[string]effects {
+	walks, users := map[string]*walker{}, map[effectSite]int{}
 	for request, m := range c.requests {
 		if m.offered {
 			walks[request] = c.walkFrom(request, server, true)
-			for _, sites := range []map[site]bool{walks[request].emitted, walks[request].refusals} {
+			for _, sites := range []map[effectSite]bool{walks[request].emitted, walks[request].refusals} {
 				for s := range sites {
 					users[s]++
 				}
@@ -106,8 +106,8 @@ func (c *code) effectsOf(server string, shown map[string]effects) map[string]eff
 	all := map[string]effects{}
 	for request, w := range walks {
 		m := c.requests[request]
-		refusals := texts(w.refusals, func(s site) bool { return users[s] == 1 || s.desk })
-		reached := texts(c.walkFrom(request, server, false).refusals, func(site) bool { return true }).sorted()
+		refusals := texts(w.refusals, func(s effectSite) bool { return users[s] == 1 || s.service })
+		reached := texts(c.walkFrom(request, server, false).refusals, func(effectSite) bool { return true }).sorted()
 		for _, refusal := range shown[m.name].Refusals {
 			refusals.add(sentenceOf(refusal, reached))
 		}
@@ -123,7 +123,7 @@ func (c *code) effectsOf(server string, shown map[string]effects) map[string]eff
 		}
 		e := effects{Refusals: refusals.sorted(), Limits: w.limits.sorted()}
 		if !m.query {
-			e.Events = texts(w.emitted, func(s site) bool { return users[s] == 1 || m.gateway }).add(shown[m.name].Events...).sorted()
+			e.Events = texts(w.emitted, func(s effectSite) bool { return users[s] == 1 || m.gateway }).add(shown[m.name].Events...).sorted()
 			e.Later = minus(set{}.add(shown[m.name].Later...).sorted(), e.Events)
 		}
 		all[m.name] = e
@@ -131,7 +131,7 @@ func (c *code) effectsOf(server string, shown map[string]effects) map[string]eff
 	return all
 }
 
-func texts(sites map[site]bool, counts func(site) bool) set {
+func texts(sites map[effectSite]bool, counts func(effectSite) bool) set {
 	all := set{}
 	for s := range sites {
 		if counts(s) {
@@ -142,7 +142,7 @@ func texts(sites map[site]bool, counts func(site) bool) set {
 }
 
 // run follows the handler and the hooks of a request or an event.
-func (w *walk) run(on string) {
+func (w *walker) run(on string) {
 	for _, p := range w.parts[on] {
 		if s := serverOf(p.pkg.PkgPath); s == "" || s == w.server {
 			w.follow(p, "", values{})
@@ -150,7 +150,7 @@ func (w *walk) run(on string) {
 	}
 }
 
-func (w *walk) follow(p piece, arguments string, known values) {
+func (w *walker) follow(p fragment, arguments string, known values) {
 	if p.node == nil || w.seen[visit{p.node, arguments}] {
 		return
 	}
@@ -182,7 +182,7 @@ func (w *walk) follow(p piece, arguments string, known values) {
 }
 
 // enter follows a name from one piece to another. Of shared code, an own walk takes only the limits that the first piece names.
-func (w *walk) enter(from, to piece, arguments string, known values) {
+func (w *walker) enter(from, to fragment, arguments string, known values) {
 	if !w.own || to.node == nil || to.pkg == from.pkg {
 		w.follow(to, arguments, known)
 		return
@@ -203,7 +203,7 @@ func origin(o types.Object) types.Object {
 }
 
 // assign notes the value of a new variable, and forgets that of one that changes.
-func (w *walk) assign(info *types.Info, s *ast.AssignStmt, known values) {
+func (w *walker) assign(info *types.Info, s *ast.AssignStmt, known values) {
 	for i, left := range s.Lhs {
 		if name, ok := left.(*ast.Ident); ok && s.Tok == token.DEFINE && len(s.Lhs) == len(s.Rhs) {
 			known[info.ObjectOf(name)] = w.value(info, s.Rhs[i], known)
@@ -215,26 +215,26 @@ func (w *walk) assign(info *types.Info, s *ast.AssignStmt, known values) {
 
 // literal assumes that code makes an event to emit it, and a request to send it. Messages are also
 // made to rewrite or to show them, so they count only where they are emitted.
-func (w *walk) literal(in piece, name string, at token.Pos) {
+func (w *walker) literal(in fragment, name string, at token.Pos) {
 	if e, ok := w.events[name]; ok && !e.history {
 		w.emit(name, at)
 	}
-	waits := in.inDesk() // The gateway passes on what its commands refuse.
+	waits := in.inService() // The gateway passes on what its commands refuse.
 	if m, ok := w.requests[name]; ok && (m.query && !w.own || waits) {
 		w.run(name)
 	}
 }
 
-func (w *walk) emit(name string, at token.Pos) {
+func (w *walker) emit(name string, at token.Pos) {
 	if e, ok := w.events[name]; ok {
-		if w.emitted[site{text: e.name, at: at}] = true; !w.own {
+		if w.emitted[effectSite{text: e.name, at: at}] = true; !w.own {
 			w.run(name)
 		}
 	}
 }
 
 // call follows a call, and reports whether its arguments count.
-func (w *walk) call(in piece, call *ast.CallExpr, known values) bool {
+func (w *walker) call(in fragment, call *ast.CallExpr, known values) bool {
 	info := in.pkg.TypesInfo
 	switch name := kernelCall(info, call); {
 	case name == "CancelTimer":
@@ -259,7 +259,7 @@ func (w *walk) call(in piece, call *ast.CallExpr, known values) bool {
 	return true
 }
 
-func (w *walk) refusal(in piece, args []ast.Expr, known values) {
+func (w *walker) refusal(in fragment, args []ast.Expr, known values) {
 	info := in.pkg.TypesInfo
 	if info.Types[args[0]].Value == nil {
 		return // It passes on the code of another refusal.
@@ -273,11 +273,11 @@ func (w *walk) refusal(in piece, args []ast.Expr, known values) {
 		}
 		return w.value(info, args[next], known)
 	})
-	w.refusals[site{text, args[0].Pos(), in.inDesk()}] = true
+	w.refusals[effectSite{text, args[0].Pos(), in.inService()}] = true
 }
 
 // value returns what a sentence says in the place of an expression.
-func (w *walk) value(info *types.Info, e ast.Expr, known values) string {
+func (w *walker) value(info *types.Info, e ast.Expr, known values) string {
 	if _, plain := info.TypeOf(e).(*types.Basic); !plain {
 		return anyValue // Its String method decides.
 	}

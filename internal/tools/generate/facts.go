@@ -136,7 +136,7 @@ func serverOf(pkg string) string {
 
 // methods returns the effects of Kith's methods. For another server it returns those of its own
 // methods, and what its hooks and its scripts add to Kith's.
-func (c *code) methods(server string, shown map[string]effects) map[string]effects {
+func (c *codeIndex) methods(server string, shown map[string]effects) map[string]effects {
 	all := c.effectsOf(server, shown)
 	if server != "" {
 		for name, kiths := range c.effectsOf("", nil) {

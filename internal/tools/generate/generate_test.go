@@ -57,7 +57,7 @@ func wantError(t *testing.T, err error, words ...string) {
 	}
 }
 
-func TestCheckNamesWhatIsNotFreshAndRunRepairsIt(t *testing.T) {
+func TestCheck_ReportsStaleFilesAndRunRepairs(t *testing.T) {
 	root := tree(t, map[string]string{"actors/feature/hello/hello.proto": small})
 	out := filepath.Join(root, outputDir)
 	repaired := func() {
@@ -97,7 +97,7 @@ func TestCodec_OnlyHotFilesUseVTProtobuf(t *testing.T) {
 	}
 }
 
-func TestTheSameSourcesGiveTheSameBytes(t *testing.T) {
+func TestGenerate_IsDeterministic(t *testing.T) {
 	root := tree(t, map[string]string{"actors/feature/hello/hello.proto": small})
 	generate := func() map[string][]byte {
 		request, err := compile(context.Background(), root, []string{"actors/feature/hello/hello.proto"})
@@ -132,7 +132,7 @@ func TestTheSameSourcesGiveTheSameBytes(t *testing.T) {
 	}
 }
 
-func TestWhatOnlyTestsNeedIsGeneratedBesideItsSource(t *testing.T) {
+func TestGenerate_PutsTestCodeBesideSource(t *testing.T) {
 	beside := strings.Replace(small, "kith/actors/pb", "kith/actors/entity/entitytest", 1)
 	root := tree(t, map[string]string{"actors/entity/entitytest/hello.proto": beside})
 	if err := run(root, false); err != nil {
@@ -152,7 +152,7 @@ func TestWhatOnlyTestsNeedIsGeneratedBesideItsSource(t *testing.T) {
 	wantError(t, run(root, true), "actors/entity/entitytest/hello_vtproto.pb.go is stale")
 }
 
-func TestBadSourcesAreRefused(t *testing.T) {
+func TestGenerate_RejectsBadSources(t *testing.T) {
 	cases := []struct {
 		name    string
 		sources map[string]string
@@ -185,7 +185,7 @@ func TestBadSourcesAreRefused(t *testing.T) {
 	}
 }
 
-func TestATableHasATypeForItsKeys(t *testing.T) {
+func TestKeys_EachTableHasType(t *testing.T) {
 	options, err := os.ReadFile("../../../actors/pb/options.proto")
 	if err != nil {
 		t.Fatal(err)
@@ -223,7 +223,7 @@ message Only { option (table) = { number: 2 }; }
 	}
 }
 
-func TestTheWebClientGetsTypesOfWhatItMayUse(t *testing.T) {
+func TestTypeScript_CoversClientAPI(t *testing.T) {
 	options, err := os.ReadFile("../../../actors/pb/options.proto")
 	if err != nil {
 		t.Fatal(err)

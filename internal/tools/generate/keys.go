@@ -40,8 +40,8 @@ func runKeys(gen *protogen.Plugin) error {
 	return nil
 }
 
-// A part is one part of a key, in Go.
-type part struct {
+// keyPart is one component of a row key, in Go.
+type keyPart struct {
 	field, name string // the struct's field and the name of a parameter
 	kind        partKind
 }
@@ -57,28 +57,28 @@ var partKinds = map[string]partKind{
 
 // keyOf returns the key that a message declares. It returns nil if the message is not a table,
 // or is a table with a single row.
-func keyOf(options optionReader, m *protogen.Message) ([]part, error) {
+func keyOf(options optionReader, m *protogen.Message) ([]keyPart, error) {
 	table, err := options.read(m.Desc, tableOption)
 	if table == nil {
 		return nil, err
 	}
 	fields := table.Descriptor().Fields()
 	key, names := table.Get(fields.ByName("key")).List(), table.Get(fields.ByName("names")).List()
-	var parts []part
+	var parts []keyPart
 	for i := range key.Len() {
 		kind := string(fields.ByName("key").Enum().Values().ByNumber(key.Get(i).Enum()).Name())
 		name := strings.ToLower(kind)
 		if names.Len() == key.Len() {
 			name = names.Get(i).String()
 		}
-		parts = append(parts, part{strings.ToUpper(name[:1]) + name[1:], name, partKinds[kind]})
+		parts = append(parts, keyPart{strings.ToUpper(name[:1]) + name[1:], name, partKinds[kind]})
 	}
 	return parts, nil
 }
 
-func writeKey(g *protogen.GeneratedFile, table string, parts []part) {
+func writeKey(g *protogen.GeneratedFile, table string, parts []keyPart) {
 	use := func(name string) string { return g.QualifiedGoIdent(keyPackage.Ident(name)) }
-	goType := func(p part) string {
+	goType := func(p keyPart) string {
 		if p.kind.goType == "Entity" {
 			return use("Entity")
 		}
@@ -112,7 +112,7 @@ func writeKey(g *protogen.GeneratedFile, table string, parts []part) {
 }
 
 // appended returns the code that appends parts to a Key.
-func appended(parts []part, of string, fields bool) string {
+func appended(parts []keyPart, of string, fields bool) string {
 	var b strings.Builder
 	for _, p := range parts {
 		name := p.name

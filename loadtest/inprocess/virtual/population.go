@@ -26,8 +26,8 @@ const (
 	tickEvery = 100 * time.Millisecond
 	// defaultTimeout is how long the server may be silent before what is missing counts as lost.
 	defaultTimeout = time.Minute
-	// leaseLife is longer than any run.
-	leaseLife = 30 * 24 * time.Hour
+	// leaseTTL is longer than any run.
+	leaseTTL = 30 * 24 * time.Hour
 )
 
 // Population holds the users of one server. The goroutine that calls Run is their event loop; no
@@ -42,7 +42,7 @@ type Population struct {
 	pairs     []*pair
 	slots     []*slot // of the last Talk
 	ready     []*slot // whose people have heard something
-	seal      *oracle.Signer
+	signer    *oracle.Signer
 	exchanges int
 	counts    oracle.Counts // of the visits that are over
 	failed    error
@@ -64,14 +64,14 @@ type Round struct {
 
 // Serve makes the hub serve the crowd.
 func (pop *Population) Serve(backend session.Backend) {
-	pop.seal, pop.wake = oracle.NewSigner(), make(chan struct{}, 1)
+	pop.signer, pop.wake = oracle.NewSigner(), make(chan struct{}, 1)
 	pop.Hub.Serve(backend, pop)
 	pop.Hub.SetFlusher(pop)
 }
 
 // Verify implements session.Verifier. It accepts a user's id as their token.
 func (pop *Population) Verify(user string) (entity.Caller, auth.Lease, *entity.Error) {
-	return entity.UserCaller(pop.Tenant, user, "load"), auth.Lease{Expires: time.Now().Add(leaseLife)}, nil
+	return entity.UserCaller(pop.Tenant, user, "load"), auth.Lease{Expires: time.Now().Add(leaseTTL)}, nil
 }
 
 // Flush implements session.Flusher.
@@ -137,13 +137,13 @@ func (pop *Population) answer() bool {
 // write lets the sessions write what they have queued. It returns a list to use again.
 func (pop *Population) write(spare []*fakeConn) []*fakeConn {
 	pop.mu.Lock()
-	seats := pop.dirty
+	conns := pop.dirty
 	pop.dirty = spare[:0]
 	pop.mu.Unlock()
-	for _, s := range seats {
+	for _, s := range conns {
 		s.session.Flush()
 	}
-	return seats
+	return conns
 }
 
 // giveUp says what is missing.

@@ -55,7 +55,7 @@ type slot struct {
 func newSlot(c *Population, r *round) *slot {
 	t := &slot{population: c, round: r}
 	t.rules = simclient.Config{
-		Codec: codec, TextBytes: c.TextBytes, InFlight: c.InFlight, Senders: 2, Signer: c.seal,
+		Codec: codec, TextBytes: c.TextBytes, InFlight: c.InFlight, Senders: 2, Signer: c.signer,
 		Now: func() int64 { return 0 }, Through: func() { r.through++ },
 		May: func() bool { t.left--; return t.left >= 0 },
 	}

@@ -8,8 +8,8 @@ import { order } from './control.mjs';
 
 export { order };
 
-// patience is how long a test waits for something that should happen, in ms.
-const patience = 40_000;
+// waitTimeout is how long a test waits for something that should happen, in ms.
+const waitTimeout = 40_000;
 
 const utf8 = {
   encode: (o) => new TextEncoder().encode(JSON.stringify(o)),
@@ -53,18 +53,18 @@ export const dialects = [
 // people returns new users, on the shared server or on another one.
 export async function people(tenant, names, at = undefined) {
   const { users } = await order('users', { tenant, names });
-  const door = at ?? (await order('link'));
-  return users.map((id) => new Person(id, tenant, door));
+  const endpoint = at ?? (await order('link'));
+  return users.map((id) => new Person(id, tenant, endpoint));
 }
 
 export class Person {
-  constructor(id, tenant, door) {
-    Object.assign(this, { id, tenant, door, own: `u:${id}` });
+  constructor(id, tenant, endpoint) {
+    Object.assign(this, { id, tenant, endpoint, own: `u:${id}` });
   }
 
   async token(device, life = 0) {
     const { token } = await order('token', {
-      server: this.door.server,
+      server: this.endpoint.server,
       tenant: this.tenant,
       user: this.id,
       device,
@@ -75,7 +75,7 @@ export class Person {
 
   // post calls a method over HTTP.
   async post(method, req = {}) {
-    const resp = await fetch(`${this.door.http}/v1/${method}`, {
+    const resp = await fetch(`${this.endpoint.http}/v1/${method}`, {
       method: 'POST',
       headers: { 'Content-Type': 'application/json', Authorization: `Bearer ${await this.token('fetch')}` },
       body: JSON.stringify(req),
@@ -148,7 +148,7 @@ export class Device {
       errors: [],
       waiting: new Set(),
     });
-    this.client = new dialect.Client(websocket ?? owner.door.websocket, {
+    this.client = new dialect.Client(websocket ?? owner.endpoint.websocket, {
       ...transport,
       minReconnectDelay: 50,
       maxReconnectDelay: 500,
@@ -257,8 +257,8 @@ export class Device {
   until(want, is) {
     return new Promise((resolve, reject) => {
       const late = setTimeout(
-        () => done(reject, new Error(`${this}: not within ${patience} ms: ${want}; ${this.#state()}`)),
-        patience,
+        () => done(reject, new Error(`${this}: not within ${waitTimeout} ms: ${want}; ${this.#state()}`)),
+        waitTimeout,
       );
       const look = () => {
         if (this.wrong) return done(reject, this.wrong);
@@ -338,7 +338,7 @@ export class Device {
   async insist(method, req) {
     for (;;) {
       try {
-        await this.client.ready(patience);
+        await this.client.ready(waitTimeout);
         return await this.call(method, req);
       } catch (err) {
         // Codes below 100 come from the client itself: the connection has ended.

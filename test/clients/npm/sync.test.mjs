@@ -36,9 +36,9 @@ for (const dialect of dialects) {
     await cat.say(quiet, 'first');
 
     const line = await order('link');
-    const desk = await bob.device('desk', dialect);
+    const desktop = await bob.device('desktop', dialect);
     const away = await bob.device('away', dialect, { websocket: line.websocket });
-    await Promise.all([desk, away].map((d) => d.connected()));
+    await Promise.all([desktop, away].map((d) => d.connected()));
     const before = await pages(away, { limit: 2 });
     assert.deepEqual(new Set(byID(before.dialogs).keys()).size, before.dialogs.length);
     assert.deepEqual(
@@ -53,14 +53,14 @@ for (const dialect of dialects) {
     const said = {};
     for (let i = 0; i < 50; i++) said.busy = await ann.say(g.busy, `${i}`);
     for (let i = 0; i < 3; i++) said.direct = await ann.say(direct, `${i}`);
-    await desk.call('Receipts.MarkRead', { conversation_id: g.read, seq: first[g.read] });
-    await desk.call('Messages.Delete', { conversation_id: g.hidden, seqs: [first[g.hidden]] });
-    await desk.call('Groups.Leave', { conversation_id: g.left });
-    await desk.call('Groups.Join', { conversation_id: g.joined });
+    await desktop.call('Receipts.MarkRead', { conversation_id: g.read, seq: first[g.read] });
+    await desktop.call('Messages.Delete', { conversation_id: g.hidden, seqs: [first[g.hidden]] });
+    await desktop.call('Groups.Leave', { conversation_id: g.left });
+    await desktop.call('Groups.Join', { conversation_id: g.joined });
     const isOf = (type, id) => (e) => e.type === type && e.body.conversation_id === id;
-    await desk.hears(bob.own, 'that bob left', isOf('DialogLeft', g.left));
-    await desk.hears(bob.own, 'that bob joined', isOf('DialogJoined', g.joined));
-    await desk.hears(bob.own, 'what is hidden', isOf('MessagesHidden', g.hidden));
+    await desktop.hears(bob.own, 'that bob left', isOf('DialogLeft', g.left));
+    await desktop.hears(bob.own, 'that bob joined', isOf('DialogJoined', g.joined));
+    await desktop.hears(bob.own, 'what is hidden', isOf('MessagesHidden', g.hidden));
 
     await order('refuse', { link: line.link, on: false });
     await away.connected(2);
