@@ -125,7 +125,7 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 	if before == 0 {
 		before = math.MaxUint64
 	}
-	reach, reader, looked, weight := v.ReadScope(v.Caller()), NewReader(v, v.Caller()), 0, 0
+	scope, reader, looked, weight := v.ReadScope(v.Caller()), NewReader(v, v.Caller()), 0, 0
 	for key, row := range adminLog.ScanBefore(v, pb.AdminLogRowKey{Number: before}) {
 		if looked++; looked > adminLogBatch || len(page) == limit {
 			return page, entity.Cursor(before)
@@ -134,7 +134,7 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 		if act.By = Name(v, row.By); act.What == pb.AdminAct_JOINED && act.How != pb.Admission_ADDED && act.How != pb.Admission_APPROVED {
 			act.By = act.UserId // They may have had no number yet.
 		}
-		if !isEntryExpired(v, act) && wanted(act) && canSeeEntry(reach, reader, row) {
+		if !isEntryExpired(v, act) && wanted(act) && canSeeEntry(scope, reader, row) {
 			// A tenant reads no messages. And the policy may have changed, or the author their mind.
 			if v.Caller().IsTenant() || OriginalsRetention(v) == 0 || act.Seq != 0 && (v.Event(act.Seq) == nil || IsRestrictedPost(v, act.Seq)) {
 				act.Before, act.After = nil, nil
@@ -150,15 +150,15 @@ func AdminLog(v *entity.View, before uint64, limit int, wanted func(*pb.AdminAct
 }
 
 // canSeeEntry reports whether a viewer could have seen what an entry is about.
-func canSeeEntry(reach entity.ReadScope, r *Reader, row *pb.AdminLogRow) bool {
-	missed := func(seq uint64) bool { return seq != 0 && !reach.Covers(seq) }
+func canSeeEntry(scope entity.ReadScope, r *Reader, row *pb.AdminLogRow) bool {
+	missed := func(seq uint64) bool { return seq != 0 && !scope.Covers(seq) }
 	switch author := row.Act.UserId; {
 	case slices.ContainsFunc([]uint64{row.Next, row.Wrote, row.Act.Seq}, missed):
 		return false
 	case row.Act.Seq == 0:
 		return true
 	case !HasPosts(r.v):
-		return reach.Allows(row.Act.Seq)
+		return scope.Allows(row.Act.Seq)
 	default: // Nobody may read a revoked post, so this asks what CanRead would have asked.
 		return author == "" || author == r.who.User || Can(r.v, r.member, pb.Right_DELETE_MESSAGES) || r.authorAllows(author, pb.Readers_MEMBERS)
 	}

@@ -11,12 +11,12 @@ import (
 // subscribers.
 var Kind = entity.KindRules{
 	Channel:       "c:",
-	ReadScope:     reach,
+	ReadScope:     readScope,
 	Author:        author,
 	Name:          name,
 	Member:        memberOf,
 	Audience:      audience,
-	Redaction:     stubMode,
+	Redaction:     redaction,
 	PushToMembers: sendsToAllMembers,
 	Expire:        func(tx *entity.Tx, from, through uint64) { Expire(tx, from, through) },
 }
@@ -66,27 +66,27 @@ func memberOf(v *entity.View, who entity.Caller) (number uint32, knows bool) {
 	return m.GetNumber(), len(m.GetReadable()) > 0
 }
 
-func reach(v *entity.View, viewer entity.Caller) entity.ReadScope {
+func readScope(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	if IsThread(v) {
-		return threadReach(v, viewer)
+		return threadScope(v, viewer)
 	}
 	m := lookupMember(v, viewer)
 	if m == nil && Of(v).GetType() == pb.Conversation_ROOM {
-		return reachInRoom(v, viewer)
+		return roomScope(v, viewer)
 	}
 	if m == nil {
 		return entity.ReadScope{}
 	}
-	reach := ownReach(v, m)
-	if own := reach.Hidden; HasPosts(v) {
+	scope := membershipScope(v, m)
+	if own := scope.Hidden; HasPosts(v) {
 		reader := &Reader{v: v, who: viewer, member: m}
-		reach.Hidden = func(seq uint64) bool { return own(seq) || reader.hides(seq) }
+		scope.Hidden = func(seq uint64) bool { return own(seq) || reader.hides(seq) }
 	}
-	return reach
+	return scope
 }
 
-// ownReach returns the time of a member, without what they have deleted for themselves.
-func ownReach(v *entity.View, m *pb.Member) entity.ReadScope {
+// membershipScope returns the time of a member, without what they have deleted for themselves.
+func membershipScope(v *entity.View, m *pb.Member) entity.ReadScope {
 	h := hiddenSet{view: v, member: m.Number}
 	return entity.ReadScope{Intervals: m.Readable, Hidden: h.hides, Since: m.Since}
 }
@@ -150,13 +150,13 @@ func Message(v entity.Viewer, seq uint64) (*entity.Event, *pb.MessageSent, error
 	return MessageWithin(v, seq, v.ReadScope(v.Caller()))
 }
 
-// MessageWithin is Message with another reach than the caller's, for instance one that
+// MessageWithin is Message with another scope than the caller's, for instance one that
 // includes what they deleted for themselves.
-func MessageWithin(v entity.Viewer, seq uint64, reach entity.ReadScope) (*entity.Event, *pb.MessageSent, error) {
-	if reach.Allows(seq) {
+func MessageWithin(v entity.Viewer, seq uint64, scope entity.ReadScope) (*entity.Event, *pb.MessageSent, error) {
+	if scope.Allows(seq) {
 		if e := v.Event(seq); e != nil {
 			if sent, ok := e.Body.(*pb.MessageSent); ok {
-				reach.Trim(e)
+				scope.Trim(e)
 				return e, sent, nil
 			}
 		}

@@ -14,7 +14,7 @@ const filterBlockSeqs = 256
 // content. Apply it before processing their text, or timing reveals hidden words (299). It
 // evaluates the Reader's rules once per visibilityClass.
 //
-// A post that passes may still be revoked or deleted, so read it through the caller's Reach.
+// A post that passes may still be revoked or deleted, so read it through the caller's ReadScope.
 type PostFilter struct {
 	reader   *Reader
 	parent   *pb.PostStandingResponse // in a thread

@@ -11,7 +11,7 @@ import (
 
 // A post is a message of a tribe or of a page. It is in the log like any other, so files, polls, edits, exports and
 // erasure work for it, too. But a membership does not say who may read it. A Reader decides that at each reading: it
-// is a part of the conversation's Reach, which every read path uses.
+// is a part of the conversation's ReadScope, which every read path uses.
 
 // Like is the reaction that counts as a like: the red heart as keyboards send it.
 const Like = "\u2764\ufe0f"
@@ -74,16 +74,16 @@ func ScanWindowStart(v entity.Viewer, before uint64) uint64 {
 	return 0
 }
 
-// DeliveredReach is the caller's Reach without the messages that are delivered as stubs. It asks nobody, so a list of dialogs costs the same
+// DeliveredScope is the caller's ReadScope without the messages that are delivered as stubs. It asks nobody, so a list of dialogs costs the same
 // with tribes in it, and no device is given a post that it would have to delete after a block.
-func DeliveredReach(v *entity.View, m *pb.Member) entity.ReadScope {
-	reach := ownReach(v, m)
-	if own := reach.Hidden; HasPosts(v) {
-		reach.Hidden = func(seq uint64) bool {
+func DeliveredScope(v *entity.View, m *pb.Member) entity.ReadScope {
+	scope := membershipScope(v, m)
+	if own := scope.Hidden; HasPosts(v) {
+		scope.Hidden = func(seq uint64) bool {
 			return own(seq) || (IsStubbed(v, seq) || !isCurrent(m)) && isMessage(v.Event(seq))
 		}
 	}
-	return reach
+	return scope
 }
 
 func isMessage(e *entity.Event) bool { return e != nil && e.Type.Class == pb.Class_HISTORY }
@@ -313,7 +313,7 @@ func (r *Reader) authorAllows(author string, kind pb.Readers_Kind) bool {
 	return yes
 }
 
-// hides is the Hidden of a Reach in a tribe or on a page. A page's post for followers needs no judging for somebody who
+// hides is the Hidden of a ReadScope in a tribe or on a page. A page's post for followers needs no judging for somebody who
 // follows now, because a block ends a follow. To have followed once is not enough: it may have been for fewer then.
 func (r *Reader) hides(seq uint64) bool {
 	if r.isSent(seq) {
@@ -321,7 +321,7 @@ func (r *Reader) hides(seq uint64) bool {
 	}
 	e := r.v.Event(seq)
 	if !isMessage(e) {
-		return false // It may name the seq of a post, but no person and no words: see stubMode.
+		return false // It may name the seq of a post, but no person and no words: see redaction.
 	}
 	return r.hidesPost(e)
 }
@@ -356,9 +356,9 @@ func FilterReaders(v entity.Viewer, seq uint64, members []*pb.Member) (they []*p
 	return they
 }
 
-// stubMode implements KindRules. A post that not all members may read is not sent to them, and in a tribe the events about
+// redaction implements KindRules. A post that not all members may read is not sent to them, and in a tribe the events about
 // a post do not say who has caused them.
-func stubMode(tx *entity.Tx, body entity.Message) entity.Redaction {
+func redaction(tx *entity.Tx, body entity.Message) entity.Redaction {
 	if !HasPosts(tx) {
 		return entity.RedactNone
 	}

@@ -97,7 +97,7 @@ func RequireNotBlockedByOwner(v entity.Viewer, user string) error {
 	return err
 }
 
-func reachInRoom(v *entity.View, viewer entity.Caller) entity.ReadScope {
+func roomScope(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	seating, err := RequireRoomAccess(v, viewer.User)
 	if err != nil {
 		return entity.ReadScope{}

@@ -87,18 +87,18 @@ func RecordComment(tx *entity.Tx) {
 	}
 }
 
-// threadReach returns all comments but those of people who are hidden from the viewer. Whoever may not read the post has only their own.
-func threadReach(v *entity.View, viewer entity.Caller) entity.ReadScope {
+// threadScope returns all comments but those of people who are hidden from the viewer. Whoever may not read the post has only their own.
+func threadScope(v *entity.View, viewer entity.Caller) entity.ReadScope {
 	if viewer.IsTenant() {
 		return entity.ReadScope{Intervals: tenantMember(v).GetReadable(), SignalsOnly: true}
 	}
 	above, reader := ParentPostAccess(v, viewer.User), NewReader(v, viewer)
-	reach := entity.ReadScope{Intervals: reader.member.GetReadable(), SignalsOnly: true}
+	scope := entity.ReadScope{Intervals: reader.member.GetReadable(), SignalsOnly: true}
 	if above.GetReads() {
-		reach.Intervals = entity.FullScope.Intervals
+		scope.Intervals = entity.FullScope.Intervals
 	}
-	reach.Hidden = func(seq uint64) bool { return reader.hidesComment(v.Event(seq), above) }
-	return reach
+	scope.Hidden = func(seq uint64) bool { return reader.hidesComment(v.Event(seq), above) }
+	return scope
 }
 
 func (r *Reader) hidesComment(e *entity.Event, above *pb.PostStandingResponse) bool {

@@ -197,13 +197,13 @@ func hasComments(v *entity.View, below uint64) bool {
 // readComments has the threads of the latest posts read, also of those before the range, and keeps the latest comments of all.
 // Each thread decides for itself what the caller may read, and what may leave.
 func readComments(v *entity.View, req *pb.ReadPassagesRequest, below uint64, resp *pb.ReadPassagesResponse) {
-	reach, looked, threads, effort := v.ReadScope(v.Caller()), 0, 0, uint32(0)
+	scope, looked, threads, effort := v.ReadScope(v.Caller()), 0, 0, uint32(0)
 	for key := range conversation.Commented.ScanBefore(v, pb.CommentedPostKey{Seq: below}) {
 		if looked++; looked > defaultScanned || threads == maxThreads || effort >= maxEffort {
 			resp.Partial = resp.Partial || effort >= maxEffort || key.Seq >= v.FirstSince(req.Since)
 			break
 		}
-		if !reach.Allows(key.Seq) {
+		if !scope.Allows(key.Seq) {
 			continue
 		}
 		one := req.CloneVT()
@@ -240,8 +240,8 @@ func lacksGrant(v *entity.View, me *pb.Member, s visibleMessage, held []uint64) 
 // latest returns the messages with words below a seq and since a time that the caller may read, the latest first, and at
 // how many it has looked. If that is above most, there are more.
 func latest(v *entity.View, below uint64, since int64, most int) (found []visibleMessage, looked int) {
-	reach := v.ReadScope(v.Caller())
-	for _, in := range slices.Backward(reach.Intervals) {
+	scope := v.ReadScope(v.Caller())
+	for _, in := range slices.Backward(scope.Intervals) {
 		start := below
 		if in.Through != 0 {
 			start = min(below, in.Through+1)
@@ -251,7 +251,7 @@ func latest(v *entity.View, below uint64, since int64, most int) (found []visibl
 				return false
 			}
 			if looked++; looked <= most {
-				found = appendVisible(found, v.Visible(e, reach))
+				found = appendVisible(found, v.Visible(e, scope))
 			}
 			return looked <= most
 		})
@@ -261,9 +261,9 @@ func latest(v *entity.View, below uint64, since int64, most int) (found []visibl
 
 // chosen returns those of some messages that the caller may read, the latest first.
 func chosen(v *entity.View, seqs []uint64) (found []visibleMessage) {
-	reach := v.ReadScope(v.Caller())
+	scope := v.ReadScope(v.Caller())
 	for _, e := range eventsAt(v, seqs) {
-		found = appendVisible(found, v.Visible(e, reach))
+		found = appendVisible(found, v.Visible(e, scope))
 	}
 	return found
 }

@@ -159,10 +159,10 @@ func listOpenAnswers(v *entity.View, _ *pb.AnsweringRequest) (*pb.AnsweringRespo
 	if _, err := conversation.RequireMember(v); err != nil {
 		return nil, err
 	}
-	resp, reach := &pb.AnsweringResponse{}, v.ReadScope(v.Caller())
+	resp, scope := &pb.AnsweringResponse{}, v.ReadScope(v.Caller())
 	for key, a := range openAnswers.Scan(v, nil) {
 		item := &pb.AnsweringItem{Question: key.Seq, Assistant: a.Assistant, Attempt: a.Attempt, Length: a.Length}
-		if reach.Allows(key.Seq) {
+		if scope.Allows(key.Seq) {
 			item.Asker = conversation.Name(v, a.Asker)
 		}
 		resp.Answers = append(resp.Answers, item)

@@ -44,7 +44,7 @@ func missed(v *entity.View, req *pb.MissedRequest) (*pb.MissedResponse, error) {
 	default:
 		from = conversation.ReadPosition(v, me).Seq + 1
 	}
-	s := &logRange{v: v, me: me, reach: v.ReadScope(v.Caller()), from: from, bySeq: map[uint64]*message{}, blocked: map[string]bool{}}
+	s := &logRange{v: v, me: me, scope: v.ReadScope(v.Caller()), from: from, bySeq: map[uint64]*message{}, blocked: map[string]bool{}}
 	v.Unlimited(s.read) // To run into a limit of the policy would say something about hidden posts.
 	return s.summarize(int(min(cmp.Or(req.Limit, defaultHighlights), maxHighlights))), nil
 }

@@ -24,7 +24,7 @@ const (
 type logRange struct {
 	v     *entity.View
 	me    *pb.Member
-	reach entity.ReadScope
+	scope entity.ReadScope
 	from  uint64
 
 	messages []*message // of others, the latest first
@@ -51,7 +51,7 @@ func (s *logRange) read() {
 		s.readMentions(first)
 	}
 	for key, pin := range conversation.Pins.Scan(s.v, nil) { // There are few.
-		if pin.Seq >= s.from && pin.By != s.me.Number && s.reach.Covers(pin.Seq) {
+		if pin.Seq >= s.from && pin.By != s.me.Number && s.scope.Covers(pin.Seq) {
 			s.include(key.Seq).addReason(pb.Highlight_PINNED)
 		}
 	}
@@ -67,7 +67,7 @@ func (s *logRange) readLatest() (first uint64) {
 		left = maxPosts
 	}
 	direct := conversation.Of(s.v).GetType() == pb.Conversation_DIRECT
-	for _, in := range slices.Backward(s.reach.Intervals) {
+	for _, in := range slices.Backward(s.scope.Intervals) {
 		end := s.v.Head().Seq
 		if in.Through != 0 {
 			end = min(end, in.Through)
@@ -127,10 +127,10 @@ func (s *logRange) include(seq uint64) *message {
 
 // open returns a message as History would show it, or nil if it is not for the caller.
 func (s *logRange) open(e *entity.Event) *message {
-	if e == nil || !s.reach.Allows(e.Seq) {
+	if e == nil || !s.scope.Allows(e.Seq) {
 		return nil
 	}
-	s.reach.Trim(e)
+	s.scope.Trim(e)
 	sent, ok := e.Body.(*pb.MessageSent)
 	if !ok || sent.Content.GetType() == nil || s.hasBlocked(e.By) || s.hasBlocked(conversation.Originator(s.v, e)) {
 		return nil
@@ -155,14 +155,14 @@ func (s *logRange) examine(m *message) {
 		m.addReason(pb.Highlight_MENTIONS_YOU)
 	}
 	if m.sent.ReplyTo != 0 {
-		if to, _, err := conversation.MessageWithin(s.v, m.sent.ReplyTo, s.reach); err == nil && to.By == s.me.UserId {
+		if to, _, err := conversation.MessageWithin(s.v, m.sent.ReplyTo, s.scope); err == nil && to.By == s.me.UserId {
 			m.addReason(pb.Highlight_REPLIES_TO_YOU)
 		}
 	}
 	if conversation.IsPoll(m.sent.Content) {
 		m.addReason(pb.Highlight_POLL)
 	}
-	if counts, ok := conversation.ReactionCounts.Get(s.v, pb.ReactionCountsKey{Seq: m.Seq}); ok && s.reach.Covers(counts.Seq) {
+	if counts, ok := conversation.ReactionCounts.Get(s.v, pb.ReactionCountsKey{Seq: m.Seq}); ok && s.scope.Covers(counts.Seq) {
 		for _, r := range counts.Emoji {
 			m.reactions += r.Count
 		}

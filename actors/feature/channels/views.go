@@ -95,10 +95,10 @@ func views(v *entity.View, req *pb.ViewsRequest) (*pb.ViewsResponse, error) {
 	case seqs[len(seqs)-1]-seqs[0] > maxSpan:
 		return nil, entity.Errorf(entity.TooLarge, "the posts of one request can be at most %d seqs apart", maxSpan)
 	}
-	resp, reach := &pb.ViewsResponse{}, v.ReadScope(v.Caller())
+	resp, scope := &pb.ViewsResponse{}, v.ReadScope(v.Caller())
 	sum, summed := int64(0), uint64(0)
 	for _, seq := range slices.Backward(seqs) {
-		if _, _, err := conversation.MessageWithin(v, seq, reach); err != nil {
+		if _, _, err := conversation.MessageWithin(v, seq, scope); err != nil {
 			continue
 		}
 		if summed == 0 {

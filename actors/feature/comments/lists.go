@@ -131,14 +131,14 @@ func list(v *entity.View, req *pb.ListCommentsRequest) (*pb.ListCommentsResponse
 	if resp.Total = thread.GetTotal(); resp.Total > 0 { // That an empty thread exists would say that somebody has opened the post.
 		resp.ThreadId = v.Self().ID
 	}
-	reach, limit := v.ReadScope(v.Caller()), int(min(cmp.Or(req.Limit, defaultPage), maxPage))
+	scope, limit := v.ReadScope(v.Caller()), int(min(cmp.Or(req.Limit, defaultPage), maxPage))
 	looked, bytes, last := 0, 0, pb.ListedCommentKey{}
 	for key := range keys {
 		if looked++; looked > scanBatch || len(resp.Comments) == limit || bytes > entity.MaxPageBytes/2 {
 			resp.Cursor = entity.Cursor(uint64(last.Rank)) + "-" + entity.Cursor(last.Seq)
 			break
 		}
-		if item := show(v, reach, key.Seq); item.Content != nil || item.Replies > 0 {
+		if item := show(v, scope, key.Seq); item.Content != nil || item.Replies > 0 {
 			resp.Comments, bytes = append(resp.Comments, item), bytes+entity.EncodedSize(item)
 		}
 		last = key
@@ -199,17 +199,17 @@ func placeBefore(v *entity.View, seq, parent uint64) uint64 {
 }
 
 // show returns a comment as the caller sees it. One that is gone or hidden has only its place.
-func show(v *entity.View, reach entity.ReadScope, seq uint64) *pb.CommentItem {
+func show(v *entity.View, scope entity.ReadScope, seq uint64) *pb.CommentItem {
 	row, _ := conversation.Comments.Get(v, pb.CommentKey{Seq: seq})
 	item := &pb.CommentItem{Seq: seq, Parent: row.GetParent(), Replies: row.GetReplies()}
-	event, sent, err := conversation.MessageWithin(v, seq, reach)
+	event, sent, err := conversation.MessageWithin(v, seq, scope)
 	if err != nil || sent.Content == nil {
 		return item
 	}
 	item.At, item.By, item.Content, item.EditedAt = event.At, event.By, sent.Content, sent.EditedAt
 	item.Forwarded, item.Generated = sent.Forwarded, sent.Generated
 	if sent.ReplyTo != 0 {
-		if answered, words, err := conversation.MessageWithin(v, sent.ReplyTo, reach); err == nil && !words.Revoked {
+		if answered, words, err := conversation.MessageWithin(v, sent.ReplyTo, scope); err == nil && !words.Revoked {
 			item.Answers = answered.By
 		}
 	}
@@ -226,9 +226,9 @@ func summary(v *entity.View, _ *pb.GlanceAtThreadRequest) (*pb.GlanceAtThreadRes
 	if resp.Total == 0 {
 		return resp, nil
 	}
-	reach, looked := v.ReadScope(v.Caller()), 0
+	scope, looked := v.ReadScope(v.Caller()), 0
 	for key := range listed.ScanBefore(v, pb.ListedCommentKey{List: byPopularity}) {
-		if item := show(v, reach, key.Seq); item.Content != nil {
+		if item := show(v, scope, key.Seq); item.Content != nil {
 			resp.Latest = slices.Insert(resp.Latest, 0, item)
 		}
 		if looked++; looked == summaryWindow || len(resp.Latest) == summaryComments {

@@ -182,16 +182,16 @@ func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse
 	if _, err := conversation.RequireFileAccess(v); err != nil {
 		return nil, err
 	}
-	resp, reach := &pb.SharedFilesResponse{}, v.ReadScope(v.Caller())
+	resp, scope := &pb.SharedFilesResponse{}, v.ReadScope(v.Caller())
 	limit := min(int(cmp.Or(req.Limit, sharedPage)), conversation.HistoryPage.Of(v))
-	before := min(cmp.Or(req.Before, math.MaxUint64), reach.Last(v.Head().Seq)+1)
+	before := min(cmp.Or(req.Before, math.MaxUint64), scope.Last(v.Head().Seq)+1)
 	if !conversation.HasPosts(v) && !conversation.IsThread(v) {
-		fill(v, reach, resp, attachmentsIn(v, reach, 0, before), limit, scanBatch)
+		fill(v, scope, resp, attachmentsIn(v, scope, 0, before), limit, scanBatch)
 		return resp, nil
 	}
 	from := conversation.ScanWindowStart(v, before)
-	v.Unlimited(func() { fill(v, reach, resp, attachmentsIn(v, reach, from, before), limit, math.MaxInt) })
-	if resp.Before == 0 && len(reach.Intervals) > 0 && from > reach.Intervals[0].From {
+	v.Unlimited(func() { fill(v, scope, resp, attachmentsIn(v, scope, from, before), limit, math.MaxInt) })
+	if resp.Before == 0 && len(scope.Intervals) > 0 && from > scope.Intervals[0].From {
 		resp.Before = from
 	}
 	return resp, nil
@@ -199,9 +199,9 @@ func shared(v *entity.View, req *pb.SharedFilesRequest) (*pb.SharedFilesResponse
 
 // attachmentsIn yields the messages with files in [from, before), the latest first. What lies between the intervals of the
 // reach must not even show in a cursor.
-func attachmentsIn(v *entity.View, reach entity.ReadScope, from, before uint64) iter.Seq2[uint64, *pb.Attached] {
+func attachmentsIn(v *entity.View, scope entity.ReadScope, from, before uint64) iter.Seq2[uint64, *pb.Attached] {
 	return func(yield func(uint64, *pb.Attached) bool) {
-		for _, in := range slices.Backward(reach.Intervals) {
+		for _, in := range slices.Backward(scope.Intervals) {
 			for key, row := range attached.ScanBefore(v, pb.AttachedKey{Seq: min(before, cmp.Or(in.Through, v.Head().Seq)+1)}) {
 				if key.Seq < max(from, in.From) {
 					break
@@ -215,18 +215,18 @@ func attachmentsIn(v *entity.View, reach entity.ReadScope, from, before uint64) 
 }
 
 // fill adds the messages that the caller may see to a page. It looks at so many at most.
-func fill(v *entity.View, reach entity.ReadScope, resp *pb.SharedFilesResponse, all iter.Seq2[uint64, *pb.Attached], limit, most int) {
+func fill(v *entity.View, scope entity.ReadScope, resp *pb.SharedFilesResponse, all iter.Seq2[uint64, *pb.Attached], limit, most int) {
 	looked, bytes := 0, 0
 	for seq, row := range all {
-		if looked++; looked <= most && !reach.Allows(seq) {
+		if looked++; looked <= most && !scope.Allows(seq) {
 			continue // Also when the page is full: its cursor would say that a hidden post has files.
 		}
 		if looked > most || len(resp.Events) == limit || bytes > entity.MaxPageBytes/2 {
 			resp.Before = seq + 1
 			return
 		}
-		if _, message, err := conversation.MessageWithin(v, seq, reach); err == nil && message.Content != nil && row.Until == 0 {
-			event := v.Visible(v.Event(seq), reach).Wire()
+		if _, message, err := conversation.MessageWithin(v, seq, scope); err == nil && message.Content != nil && row.Until == 0 {
+			event := v.Visible(v.Event(seq), scope).Wire()
 			resp.Events, bytes = append(resp.Events, event), bytes+entity.EncodedSize(event)
 		}
 	}

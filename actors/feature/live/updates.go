@@ -180,9 +180,9 @@ func list(v *entity.View, _ *pb.LiveNowRequest) (*pb.LiveNowResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	resp, reach := &pb.LiveNowResponse{}, v.ReadScope(v.Caller())
+	resp, scope := &pb.LiveNowResponse{}, v.ReadScope(v.Caller())
 	for _, s := range all(v) {
-		if s.isExpired(v) || !reach.Allows(s.Seq) && s.Member != me.Number { // They may have deleted their message for themselves.
+		if s.isExpired(v) || !scope.Allows(s.Seq) && s.Member != me.Number { // They may have deleted their message for themselves.
 			continue
 		}
 		question := s.viewersRequest(v, me.UserId)

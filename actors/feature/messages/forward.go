@@ -146,9 +146,9 @@ func readForForward(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, err
 	case len(req.Seqs) > most:
 		return nil, entity.Errorf(entity.TooLarge, "at most %d messages can be forwarded at a time", most)
 	}
-	lent, reach, files := &pb.LendResponse{}, v.ReadScope(v.Caller()), 0
+	lent, scope, files := &pb.LendResponse{}, v.ReadScope(v.Caller()), 0
 	for _, seq := range req.Seqs {
-		message, err := copyOf(v, seq, reach)
+		message, err := copyOf(v, seq, scope)
 		if err != nil {
 			return nil, err
 		}
@@ -166,8 +166,8 @@ func readForForward(v entity.Viewer, req *pb.LendRequest) (*pb.LendResponse, err
 // copyOf returns a message as the caller forwards it. If the message is itself a copy, only
 // the conversation of the original can count how often the caller has forwarded it.
 // recordCopies enforces the limit there.
-func copyOf(v entity.Viewer, seq uint64, reach entity.ReadScope) (*pb.ForwardedMessage, error) {
-	message, sent, err := conversation.MessageWithin(v, seq, reach)
+func copyOf(v entity.Viewer, seq uint64, scope entity.ReadScope) (*pb.ForwardedMessage, error) {
+	message, sent, err := conversation.MessageWithin(v, seq, scope)
 	if err != nil {
 		return nil, err
 	}

@@ -48,8 +48,8 @@ func history(v *entity.View, req *pb.HistoryRequest) (*pb.HistoryResponse, error
 // the caller may see, or 0 if there is none. The time is in Unix milliseconds. After a page of hidden
 // messages it returns the last of those.
 func firstSince(v *entity.View, at int64) (seq uint64) {
-	reach, from, left := v.ReadScope(v.Caller()), v.FirstSince(at), conversation.HistoryPage.Of(v)
-	for _, in := range reach.Intervals {
+	scope, from, left := v.ReadScope(v.Caller()), v.FirstSince(at), conversation.HistoryPage.Of(v)
+	for _, in := range scope.Intervals {
 		if in.Through != 0 && in.Through < from {
 			continue
 		}
@@ -57,7 +57,7 @@ func firstSince(v *entity.View, at int64) (seq uint64) {
 			if in.Through != 0 && e.Seq > in.Through {
 				return false
 			}
-			if left--; left == 0 || reach.Allows(e.Seq) {
+			if left--; left == 0 || scope.Allows(e.Seq) {
 				seq = e.Seq
 			}
 			return seq == 0
@@ -72,10 +72,10 @@ func firstSince(v *entity.View, at int64) (seq uint64) {
 // readBefore reads backwards, beginning below seq. It reads only the intervals that the caller may
 // read, so the rest of the log costs nothing.
 func readBefore(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
-	p := page{view: v, reach: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
+	p := page{view: v, scope: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
 	seq = min(max(seq, 1), v.Head().Seq+1)
 	above := uint64(0) // The start of the interval above, or 0 if there is none.
-	for _, in := range slices.Backward(p.reach.Intervals) {
+	for _, in := range slices.Backward(p.scope.Intervals) {
 		if in.From >= seq {
 			above = in.From
 			continue
@@ -101,9 +101,9 @@ func readBefore(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool
 // readAfter reads forwards, beginning above seq, in the same way. It does not show the caller
 // whether the log continues after their last interval.
 func readAfter(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool) {
-	p := page{view: v, reach: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
+	p := page{view: v, scope: v.ReadScope(v.Caller()), limit: limit, bytes: bytes}
 	seq = min(seq, v.Head().Seq)
-	for _, in := range p.reach.Intervals {
+	for _, in := range p.scope.Intervals {
 		if in.Through != 0 && in.Through <= seq {
 			continue
 		}
@@ -121,7 +121,7 @@ func readAfter(v *entity.View, seq uint64, limit, bytes int) ([]*pb.Event, bool)
 // A page collects the events that the caller may see, in the order in which they are read.
 type page struct {
 	view  *entity.View
-	reach entity.ReadScope
+	scope entity.ReadScope
 	limit int // number of messages that may still be read, including those not shown
 	bytes int // number of bytes that may still be added
 
@@ -136,7 +136,7 @@ func (p *page) add(e *entity.Event) bool {
 		return false
 	}
 	p.limit--
-	seen := p.view.Visible(e, p.reach)
+	seen := p.view.Visible(e, p.scope)
 	if seen == nil {
 		p.widen(e.Seq, e.Seq)
 		return true

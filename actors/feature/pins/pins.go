@@ -88,17 +88,17 @@ func list(v *entity.View, req *pb.ListPinsRequest) (*pb.ListPinsResponse, error)
 			seqs, rows[key.Seq] = append(seqs, key.Seq), p
 		}
 	}
-	reach, bytes := v.ReadScope(v.Caller()), 0
+	scope, bytes := v.ReadScope(v.Caller()), 0
 	resp := &pb.ListPinsResponse{}
 	for _, seq := range slices.Backward(seqs) {
-		if !reach.Allows(seq) || !reach.Covers(rows[seq].Seq) {
+		if !scope.Allows(seq) || !scope.Covers(rows[seq].Seq) {
 			continue
 		}
 		message := v.Event(seq)
 		if message == nil {
 			continue
 		}
-		item := &pb.PinItem{Message: v.Visible(message, reach).Wire(), At: rows[seq].At}
+		item := &pb.PinItem{Message: v.Visible(message, scope).Wire(), At: rows[seq].At}
 		if conversation.SeesMembers(v, me) && !conversation.HasPerReaderVisibility(v) { // As in the event.
 			item.By = conversation.Name(v, rows[seq].By)
 		}

@@ -20,14 +20,14 @@ func list(v *entity.View, req *pb.ListPollsRequest) (*pb.ListPollsResponse, erro
 	reader := conversation.NewReader(v, v.Caller())
 	visits := reader.Member() == nil && reader.CanVisit()
 	me, err := conversation.RequireReader(v)
-	resp, reach := &pb.ListPollsResponse{}, v.ReadScope(v.Caller())
+	resp, scope := &pb.ListPollsResponse{}, v.ReadScope(v.Caller())
 	for _, seq := range req.Seqs {
 		switch poll, ok := polls.Get(v, pb.PollKey{Seq: seq}); {
 		case !ok:
 		case visits && isPublic(v, reader, seq):
 			resp.Polls = append(resp.Polls, show(v, cmp.Or(me, &pb.Member{}), entity.FullScope, seq, poll))
-		case err == nil && reach.Allows(seq):
-			resp.Polls = append(resp.Polls, show(v, me, reach, seq, poll))
+		case err == nil && scope.Allows(seq):
+			resp.Polls = append(resp.Polls, show(v, me, scope, seq, poll))
 		}
 	}
 	if len(resp.Polls) == 0 && err != nil { // A visitor must not learn that somebody has a page.
@@ -46,14 +46,14 @@ func isPublic(v *entity.View, reader *conversation.Reader, seq uint64) bool {
 // show returns a poll as a reader sees it. Current members see the current result, even if
 // others voted while they were away. People who have left see no result that changed
 // afterwards.
-func show(v *entity.View, me *pb.Member, reach entity.ReadScope, seq uint64, poll *pb.Poll) *pb.PollItem {
+func show(v *entity.View, me *pb.Member, scope entity.ReadScope, seq uint64, poll *pb.Poll) *pb.PollItem {
 	mine, voted := votes.Get(v, pb.PollVoteKey{Seq: seq, Member: me.Number})
 	item := &pb.PollItem{
 		Seq: seq, Options: poll.Options, Anonymous: poll.Anonymous, Multiple: poll.Multiple, Quiz: poll.Quiz != nil,
 		ClosesAt: poll.ClosesAt, Mine: mine.GetOptions(),
 	}
 	tally, _ := tallies.Get(v, pb.PollTallyKey{Seq: seq})
-	if me.Role != pb.Role_ROLE_UNSPECIFIED || reach.Covers(tally.Seq) {
+	if me.Role != pb.Role_ROLE_UNSPECIFIED || scope.Covers(tally.Seq) {
 		item.Result = tally.Result.CloneVT()
 		item.Result.Closed = isClosed(poll, tally.Result, v.Now())
 	}

@@ -175,7 +175,7 @@ func reachable(v *entity.View, _ *pb.PushReachableRequest) (*pb.PushReachableRes
 	return &pb.PushReachableResponse{UserId: account.GetUserId()}, nil
 }
 
-// peek reads through the caller's Reach, like History.
+// peek reads through the caller's ReadScope, like History.
 func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error) {
 	if conversation.IsThread(v) {
 		return peekAtThread(v, req)
@@ -184,12 +184,12 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 	if err != nil {
 		return nil, err
 	}
-	info, reach := conversation.Of(v), v.ReadScope(v.Caller())
+	info, scope := conversation.Of(v), v.ReadScope(v.Caller())
 	resp := &pb.PushPeekResponse{
 		Type: info.Type, Name: info.Name, PageOf: info.PageOf, Discreet: conversation.Discreet(v, me), Read: conversation.ReadPosition(v, me).Seq,
 	}
 	for _, seq := range req.Shown {
-		if _, sent, err := conversation.MessageWithin(v, seq, reach); err != nil || sent.Revoked {
+		if _, sent, err := conversation.MessageWithin(v, seq, scope); err != nil || sent.Revoked {
 			resp.Gone = append(resp.Gone, seq)
 		} else if sent.Edited != 0 {
 			resp.Edited = append(resp.Edited, &pb.PushPeekResponse_Message{Seq: seq, Edited: sent.Edited})
@@ -199,7 +199,7 @@ func peek(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse, error)
 		}
 	}
 	if after := max(req.After, resp.Read); after < req.Through && !conversation.HasPendingRequest(v, me) {
-		resp.Messages = candidates(v, me, reach, after, req.Through)
+		resp.Messages = candidates(v, me, scope, after, req.Through)
 	}
 	if info.Type == pb.Conversation_CHANNEL && slices.ContainsFunc(resp.Messages, func(m *pb.PushPeekResponse_Message) bool { return m.By == "" }) {
 		resp.Owner = conversation.Owner(v)
@@ -212,9 +212,9 @@ func peekAtThread(v *entity.View, req *pb.PushPeekRequest) (*pb.PushPeekResponse
 	if _, err := conversation.RequireReader(v); err != nil {
 		return nil, err
 	}
-	resp, reach := &pb.PushPeekResponse{Type: pb.Conversation_THREAD, Under: conversation.Of(v).Under}, v.ReadScope(v.Caller())
+	resp, scope := &pb.PushPeekResponse{Type: pb.Conversation_THREAD, Under: conversation.Of(v).Under}, v.ReadScope(v.Caller())
 	for _, seq := range req.Shown {
-		if _, sent, err := conversation.MessageWithin(v, seq, reach); err != nil || sent.Revoked {
+		if _, sent, err := conversation.MessageWithin(v, seq, scope); err != nil || sent.Revoked {
 			resp.Gone = append(resp.Gone, seq)
 		}
 	}
@@ -231,10 +231,10 @@ func notifiesAll(v *entity.View) bool {
 }
 
 // candidates returns the messages in a range of which a member may be notified.
-func candidates(v *entity.View, me *pb.Member, reach entity.ReadScope, after, through uint64) (all []*pb.PushPeekResponse_Message) {
+func candidates(v *entity.View, me *pb.Member, scope entity.ReadScope, after, through uint64) (all []*pb.PushPeekResponse_Message) {
 	large, posts := conversation.Of(v).Large, conversation.HasPosts(v)
 	add := func(seq uint64, mentions bool) {
-		e, sent, err := conversation.MessageWithin(v, seq, reach)
+		e, sent, err := conversation.MessageWithin(v, seq, scope)
 		if err != nil || sent.Content == nil || e.By == me.UserId {
 			return
 		}

@@ -251,15 +251,15 @@ func list(v *entity.View, req *pb.ListReactionsRequest) (*pb.ListReactionsRespon
 	if most := conversation.HistoryPage.Of(v); len(req.Seqs) > most {
 		return nil, entity.Errorf(entity.TooLarge, "at most %d messages can be requested at a time", most)
 	}
-	reach, left := v.ReadScope(v.Caller()), maxRecounted
+	scope, left := v.ReadScope(v.Caller()), maxRecounted
 	resp := &pb.ListReactionsResponse{}
 	for _, seq := range req.Seqs {
 		all, ok := conversation.ReactionCounts.Get(v, pb.ReactionCountsKey{Seq: seq})
-		if !ok || !reach.Allows(seq) {
+		if !ok || !scope.Allows(seq) {
 			continue
 		}
-		if !reach.Covers(all.Seq) {
-			if all = recount(v, seq, reach, &left); len(all.GetEmoji()) == 0 {
+		if !scope.Covers(all.Seq) {
+			if all = recount(v, seq, scope, &left); len(all.GetEmoji()) == 0 {
 				continue
 			}
 		}
@@ -273,14 +273,14 @@ func list(v *entity.View, req *pb.ListReactionsRequest) (*pb.ListReactionsRespon
 
 // recount counts only those reactions that a viewer may see who was away when the counts
 // changed. left is the number of reactions that may still be read.
-func recount(v *entity.View, seq uint64, reach entity.ReadScope, left *int) *pb.ReactionCounts {
+func recount(v *entity.View, seq uint64, scope entity.ReadScope, left *int) *pb.ReactionCounts {
 	all := &pb.ReactionCounts{}
 	for key, r := range conversation.Reactions.Scan(v, pb.ReactionBySeq(seq)) {
 		if *left == 0 {
 			return nil
 		}
 		*left--
-		if reach.Covers(r.Seq) {
+		if scope.Covers(r.Seq) {
 			for _, e := range r.Emoji {
 				add(all, key.Member, e)
 			}
@@ -313,7 +313,7 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 	if err != nil {
 		return nil, err
 	}
-	resp, reach := &pb.ReactionActorsResponse{}, v.ReadScope(v.Caller())
+	resp, scope := &pb.ReactionActorsResponse{}, v.ReadScope(v.Caller())
 	reader, last, looked := conversation.NewReader(v, v.Caller()), uint32(0), 0
 	for key, r := range conversation.Reactions.ScanAfter(v, pb.ReactionBySeq(req.Seq), pb.ReactionKey{Seq: req.Seq, Member: uint32(after)}) {
 		if looked++; looked > limit || reader.BudgetExhausted() {
@@ -321,7 +321,7 @@ func actors(v *entity.View, req *pb.ReactionActorsRequest) (*pb.ReactionActorsRe
 			break
 		}
 		last = key.Member
-		if id := conversation.Name(v, last); reach.Covers(r.Seq) && (req.Emoji == "" || slices.Contains(r.Emoji, normalizeEmoji(req.Emoji))) && reader.CanSeeUser(id) {
+		if id := conversation.Name(v, last); scope.Covers(r.Seq) && (req.Emoji == "" || slices.Contains(r.Emoji, normalizeEmoji(req.Emoji))) && reader.CanSeeUser(id) {
 			resp.Actors = append(resp.Actors, &pb.ReactionActor{UserId: id, Emoji: r.Emoji, At: r.At})
 		}
 	}

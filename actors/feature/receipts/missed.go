@@ -33,7 +33,7 @@ func missed(v *entity.View, m *pb.Member, req *pb.StateRequest, resp *pb.StateRe
 	if revision <= req.Since {
 		return
 	}
-	c := missedEvents{view: v, reach: conversation.DeliveredReach(v, m), since: req.Since, limit: int(req.Limit), bytes: missedBytes}
+	c := missedEvents{view: v, scope: conversation.DeliveredScope(v, m), since: req.Since, limit: int(req.Limit), bytes: missedBytes}
 	c.readBackwards(last)
 	slices.Reverse(c.events)
 	resp.Events, resp.More = c.events, c.more
@@ -56,7 +56,7 @@ func droppedSince(v *entity.View, since uint64) (dropped bool) {
 // missedEvents collects the events that a device has missed, newest first.
 type missedEvents struct {
 	view  *entity.View
-	reach entity.ReadScope
+	scope entity.ReadScope
 	since uint64 // revision up to which the device has everything
 	limit int    // number of events that may still be read
 	bytes int    // number of bytes that may still be added
@@ -70,7 +70,7 @@ type missedEvents struct {
 // the events between the reader's intervals without reading them.
 func (c *missedEvents) readBackwards(last uint64) {
 	above := uint64(0) // First seq of the interval above; 0: there is none.
-	for _, in := range slices.Backward(c.reach.Intervals) {
+	for _, in := range slices.Backward(c.scope.Intervals) {
 		if in.From > last || c.done {
 			continue
 		}
@@ -100,7 +100,7 @@ func (c *missedEvents) add(e *entity.Event) bool {
 		return false
 	}
 	c.limit--
-	seen := c.view.Visible(e, c.reach)
+	seen := c.view.Visible(e, c.scope)
 	if seen == nil && conversation.IsStubbed(c.view, e.Seq) {
 		seen = c.view.Stub(e) // As it would have come live.
 	}

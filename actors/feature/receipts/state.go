@@ -25,9 +25,9 @@ func summary(v *entity.View, req *pb.GlanceRequest) (*pb.GlanceResponse, error) 
 // lastAt returns the time of the last message that a member may read, or 0. A post for fewer counts only for its author,
 // because a list of dialogs asks nobody who reads it.
 func lastAt(v *entity.View, m *pb.Member) int64 {
-	head, reach := v.Head(), entity.ReadScope{Intervals: m.Readable}
+	head, scope := v.Head(), entity.ReadScope{Intervals: m.Readable}
 	if conversation.HasPosts(v) {
-		reach.Hidden = func(seq uint64) bool {
+		scope.Hidden = func(seq uint64) bool {
 			if !conversation.IsRestrictedPost(v, seq) {
 				return false
 			}
@@ -38,7 +38,7 @@ func lastAt(v *entity.View, m *pb.Member) int64 {
 	switch {
 	case head.Message == 0:
 		return 0
-	case !reach.Allows(head.Message):
+	case !scope.Allows(head.Message):
 	case head.Message == head.Seq:
 		return head.At
 	default:
@@ -46,7 +46,7 @@ func lastAt(v *entity.View, m *pb.Member) int64 {
 			return v.EventTime(message).UnixMilli()
 		}
 	}
-	if message := lastMessage(v, reach); message != nil {
+	if message := lastMessage(v, scope); message != nil {
 		return v.EventTime(message).UnixMilli()
 	}
 	return 0
@@ -84,7 +84,7 @@ func state(v *entity.View, req *pb.StateRequest) (*pb.StateResponse, error) {
 	}
 	now := &pb.DialogState{Head: lastOf(v, m)}
 	if !conversation.HasPerReaderVisibility(v) {
-		if last := lastMessage(v, conversation.DeliveredReach(v, m)); last != nil {
+		if last := lastMessage(v, conversation.DeliveredScope(v, m)); last != nil {
 			now.Last = last.Wire()
 		}
 	}
@@ -131,12 +131,12 @@ func showPeer(v *entity.View, m *pb.Member, now *pb.DialogState) {
 const lastTries = 100
 
 // lastMessage returns the last message that a reader may see, or nil.
-func lastMessage(v *entity.View, reach entity.ReadScope) (last *entity.Event) {
+func lastMessage(v *entity.View, scope entity.ReadScope) (last *entity.Event) {
 	tries := lastTries
-	for _, in := range slices.Backward(reach.Intervals) {
+	for _, in := range slices.Backward(scope.Intervals) {
 		v.MessagesBefore(cmp.Or(in.Through, v.Head().Seq)+1, func(e *entity.Event) bool {
 			tries--
-			if seen := v.Visible(e, reach); e.Seq >= in.From && seen != nil {
+			if seen := v.Visible(e, scope); e.Seq >= in.From && seen != nil {
 				last = seen
 			}
 			return last == nil && tries > 0 && e.Seq > in.From

@@ -85,7 +85,7 @@ func threads(v *entity.View, _ *pb.SearchThreadsRequest) (*pb.SearchThreadsRespo
 }
 
 // addComments adds the comments that can get into the page to a part that has its posts. It may end that part earlier.
-func addComments(v *entity.View, reach entity.ReadScope, req *pb.SearchPartRequest, resp *pb.SearchPartResponse) {
+func addComments(v *entity.View, scope entity.ReadScope, req *pb.SearchPartRequest, resp *pb.SearchPartResponse) {
 	if _, member := conversation.Member(v, v.Caller().User); !member {
 		return
 	}
@@ -130,7 +130,7 @@ func addComments(v *entity.View, reach entity.ReadScope, req *pb.SearchPartReque
 			return
 		}
 		spent.Comments += threadComments
-		if _, sent, err := conversation.MessageWithin(v, key.Seq, reach); err == nil && !sent.Revoked {
+		if _, sent, err := conversation.MessageWithin(v, key.Seq, scope); err == nil && !sent.Revoked {
 			said := inThread(v, req, key.Seq, at, wanted, most.Comments-min(spent.Comments, most.Comments))
 			resp.Found, resp.Unindexed = append(resp.Found, said.GetFound()...), resp.Unindexed+said.GetUnindexed()
 			read := said.GetEffort()

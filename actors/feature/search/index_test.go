@@ -42,7 +42,7 @@ var (
 	vocabulary = strings.Fields("tide tide tide boat boat gull net oar 港 лодка")
 )
 
-// History is the oracle: it shares nothing with search but the Reach.
+// History is the oracle: it shares nothing with search but the ReadScope.
 func TestSearch_MatchesHistory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")

@@ -20,7 +20,7 @@ const (
 )
 
 // scanner iterates backwards over a conversation and yields candidate messages. It knows only the
-// reader's intervals, so callers must load each candidate through the reader's Reach.
+// reader's intervals, so callers must load each candidate through the reader's ReadScope.
 //
 // Neither its stopping point nor its running time may depend on the text of hidden messages.
 // Otherwise a reader could nearly exhaust the budget with a second account, and test whether a
@@ -203,11 +203,11 @@ func (w *scanner) unhidden(first, end uint64) []offsetSet {
 // lookUp reads a row. If its block may have hidden messages, nothing of it is counted, so no stems are computed either: a word then
 // finds all terms with its root.
 func (w *scanner) lookUp(word *text.Word, block uint64, row []byte) offsetSet {
-	reach, first := entity.ReadScope{Intervals: []*pb.Interval{w.in}}, block*blockSeqs
-	if w.filtered || w.hasLeft() || !reach.Covers(first) || w.effort.Bytes >= w.budget.GetBytes() {
+	scope, first := entity.ReadScope{Intervals: []*pb.Interval{w.in}}, block*blockSeqs
+	if w.filtered || w.hasLeft() || !scope.Covers(first) || w.effort.Bytes >= w.budget.GetBytes() {
 		found, covered := findIn(row, word, nil), offsetSet{}
 		for offset := range found.descending() {
-			if reach.Covers(first + uint64(offset)) { // The others must not decide whether the next word is looked up.
+			if scope.Covers(first + uint64(offset)) { // The others must not decide whether the next word is looked up.
 				covered.add(offset)
 			}
 		}

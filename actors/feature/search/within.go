@@ -27,12 +27,12 @@ func within(v *entity.View, req *pb.SearchWithinRequest) (*pb.SearchMessagesResp
 // the log, as History reads it.
 func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, error) {
 	resp, sought := &pb.SearchPartResponse{}, req.Sought
-	r := &lazyReach{v: v, intervals: entity.FullScope.Intervals}
+	r := &lazyScope{v: v, intervals: entity.FullScope.Intervals}
 	if !req.FromAbove || !conversation.IsThread(v) {
 		if _, err := conversation.RequireReader(v); err != nil {
 			return nil, err
 		}
-		r.intervals = r.reach().Intervals
+		r.intervals = r.scope().Intervals
 	}
 	phrases, err := parseQuery(sought, req.Forgive)
 	if err != nil {
@@ -47,7 +47,7 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 		}
 	}
 	w.yield = func(seq uint64) bool {
-		e, sent, err := conversation.MessageWithin(v, seq, r.reach())
+		e, sent, err := conversation.MessageWithin(v, seq, r.scope())
 		if err != nil || sent.Content == nil { // It is deleted, at least for them, or was edited while they were away.
 			if !w.filtered {
 				w.effort.Misses++
@@ -74,20 +74,20 @@ func part(v *entity.View, req *pb.SearchPartRequest) (*pb.SearchPartResponse, er
 	if resp.Effort, resp.Unindexed = &w.effort, w.unindexed; req.FromAbove {
 		resp.Effort.Comments = uint32(min(uint64(w.effort.Rows+w.effort.Fresh), v.Head().Seq))
 	} else if conversation.HasPosts(v) && !sought.WithoutComments && v.Head().At >= req.Since {
-		v.Unlimited(func() { addComments(v, r.reach(), req, resp) })
+		v.Unlimited(func() { addComments(v, r.scope(), req, resp) })
 	}
 	return resp, nil
 }
 
-// lazyReach computes the caller's Reach on first use. A thread has to ask its tribe for it, and
+// lazyScope computes the caller's ReadScope on first use. A thread has to ask its tribe for it, and
 // most threads have no match.
-type lazyReach struct {
+type lazyScope struct {
 	v         *entity.View
 	intervals []*pb.Interval // in which to look
 	known     *entity.ReadScope
 }
 
-func (r *lazyReach) reach() entity.ReadScope {
+func (r *lazyScope) scope() entity.ReadScope {
 	if r.known == nil {
 		r.known = new(r.v.ReadScope(r.v.Caller()))
 	}

@@ -56,9 +56,9 @@ func show(v *entity.View, req *pb.ShowWebhookRequest) (*pb.ShowWebhookResponse, 
 	if change, ok := event.Body.(interface{ GetSeq() uint64 }); ok {
 		post = change.GetSeq()
 	}
-	reach := entity.FullScope
-	reach.Hidden = func(seq uint64) bool { return seq != req.Seq && seq != post && !quotable(v, seq) }
-	resp := logged(v, req.Seq, reach)
+	scope := entity.FullScope
+	scope.Hidden = func(seq uint64) bool { return seq != req.Seq && seq != post && !quotable(v, seq) }
+	resp := logged(v, req.Seq, scope)
 	resp.HiddenFrom, resp.Setting = conversation.ClosedAt(v, req.Seq, post), settingOf(v, post)
 	return resp, nil
 }
@@ -126,12 +126,12 @@ func showReport(v *entity.View, req *pb.ShowReportWebhookRequest) (*pb.ShowWebho
 	return logged(v, req.Seq, entity.FullScope), nil
 }
 
-func logged(v *entity.View, seq uint64, reach entity.ReadScope) *pb.ShowWebhookResponse {
+func logged(v *entity.View, seq uint64, scope entity.ReadScope) *pb.ShowWebhookResponse {
 	event := v.Event(seq)
 	if event == nil {
 		return &pb.ShowWebhookResponse{}
 	}
-	return &pb.ShowWebhookResponse{Type: eventTypeName(event.Type.Name), Event: v.Visible(event, reach).Wire()}
+	return &pb.ShowWebhookResponse{Type: eventTypeName(event.Type.Name), Event: v.Visible(event, scope).Wire()}
 }
 
 // eventTypeName returns the name of an event in the format of Standard Webhooks: MessageSent is
