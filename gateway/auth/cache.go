@@ -12,7 +12,7 @@ import (
 // enough for 10,000 connections and for everybody who calls the HTTP API within a minute.
 const DefaultCacheSize = 16384
 
-// A Cache is a Verifier that remembers the tokens it has accepted. Clients send the same
+// Cache is a Verifier that remembers the tokens it has accepted. Clients send the same
 // token with each HTTP request and each reconnect, and a lookup takes 1 µs instead of 110
 // µs for the signature. Only valid tokens are cached, by their hash, so invalid ones cannot
 // evict them. It is safe for concurrent use.

@@ -45,9 +45,8 @@ type Key struct {
 	keyStatus *KeyStatus // set by the Verifier that has the key
 }
 
-// A KeyStatus shows whether a key still belongs to its tenant. Everything that a client opens
-// with a token of the key, such as a connection, holds the Trust and is closed when the
-// Trust ends. A nil Trust never ends.
+// KeyStatus reports whether a key was removed from its tenant. A connection holds the KeyStatus of
+// its token's key and is closed when the key is revoked. A nil KeyStatus is never revoked.
 type KeyStatus struct {
 	revoked atomic.Bool
 	own     bool // as in its Key

@@ -150,8 +150,8 @@ func SharedSecret(some, others []Key) bool {
 }
 
 // Replace changes the keys and the audience of a tenant. The changes apply to all tokens
-// that are checked afterwards. The Trust of each removed key ends, which closes everything
-// that was opened with its tokens. If the audience changes, the Trust of all old keys ends;
+// that are checked afterwards. Each removed key is revoked, which closes everything
+// that was opened with its tokens. If the audience changes, all old keys are revoked;
 // clients can then connect again. After an error, nothing has changed.
 func (v *Verifier) Replace(t Tenant) (added, gone int, err error) {
 	v.replaceMu.Lock()
@@ -212,7 +212,7 @@ func (v *Verifier) Verify(token string) (entity.Caller, Lease, *entity.Error) {
 	return t.caller, t.lease, err
 }
 
-// verifiedToken is the result of a valid token.
+// verifiedToken is the result of a successful verification.
 type verifiedToken struct {
 	caller entity.Caller
 	lease  Lease

@@ -25,7 +25,7 @@ import (
 // start is the current time at the beginning of each test.
 var start = time.Unix(1_800_000_000, 0)
 
-// A fixture has two tenants with keys of every type. Tenant alpha has an audience.
+// fixture has two tenants with keys of every type. Tenant alpha has an audience.
 type fixture struct {
 	now      time.Time
 	verifier *Verifier

@@ -133,7 +133,7 @@ func (c Config) Check(now time.Time) error {
 	return nil
 }
 
-// A fileRevision changes when the files of a configuration change.
+// fileRevision is a value that changes whenever the certificate or key file changes.
 type fileRevision string
 
 func revisionOf(c Config) fileRevision {

@@ -73,7 +73,7 @@ func (p pair) write(t *testing.T, to certs.Config) {
 	must(t, os.WriteFile(to.Key, p.key, 0o600))
 }
 
-// A logBuffer is a log that a test can read while it is written.
+// logBuffer is a log that a test can read while it is written.
 type logBuffer struct {
 	mu   sync.Mutex // guards the fields below
 	text bytes.Buffer

@@ -48,7 +48,7 @@ type Source struct {
 	read, found fileRevision            // of the files that were read last, and of the files at the last check
 }
 
-// A managedCert is one certificate and the state of its renewal.
+// managedCert is one certificate and the state of its renewal.
 type managedCert struct {
 	cert    *tls.Certificate // nil if there is none yet
 	from    string           // ACMEDirectory of the configuration that it was ordered with
@@ -57,7 +57,7 @@ type managedCert struct {
 	retryAt time.Time        // when to order again
 }
 
-// certSet holds the certificates that clients get. It never changes once it is stored.
+// certSet is an immutable snapshot of the certificates being served.
 type certSet struct {
 	byName map[string]*tls.Certificate
 	first  *tls.Certificate // for clients that send no server name or an unknown one
@@ -158,7 +158,7 @@ func (s *Source) Reload(config Config) {
 	}
 }
 
-// names returns the keys of the holdings in use, in the order of the configuration. The
+// names returns the keys of the managed certificates in use, in the order of the configuration. The
 // caller holds mu.
 func (s *Source) names() []string {
 	if len(s.config.Domains) == 0 {

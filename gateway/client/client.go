@@ -61,7 +61,7 @@ type Position struct {
 // A Client is one connected device.
 type Client struct{ transport }
 
-// A transport is a connection to the server. It returns refusals as *Error.
+// transport is a connection to the server. It returns refusals as *Error.
 type transport interface {
 	rpc(ctx context.Context, method string, data []byte) ([]byte, error)
 	subscribe(ctx context.Context, channel string) error

@@ -83,7 +83,7 @@ func Follow(ctx context.Context, cfg FollowConfig) error {
 	}
 }
 
-// A logTailer is the state of one Follow.
+// logTailer holds the connection and log position of one call of Follow.
 type logTailer struct {
 	FollowConfig
 	conn *websocket.Conn
@@ -94,7 +94,7 @@ type logTailer struct {
 	readTimeout time.Duration
 }
 
-// A channelPosition is the position of a channel. Several messages of the server have one.
+// channelPosition is the position of a channel. Several messages of the server have one.
 type channelPosition struct {
 	Epoch     string `json:"epoch"`
 	Offset    uint64 `json:"offset"`

@@ -172,7 +172,7 @@ func (s *stream) write(frame []byte) error {
 	return nil
 }
 
-// A disconnectError is the server's reason for ending the connection.
+// disconnectError is the server's reason for ending the connection.
 type disconnectError struct {
 	code   uint32
 	reason string

@@ -151,7 +151,7 @@ type DeadLetter struct {
 	ParkedAt time.Time `json:"parked_at,omitzero"` // missing: it waits for a server that supports the method
 }
 
-// A ReplayResult is the response of POST /admin/deadletters/replay.
+// ReplayResult is the response of POST /admin/deadletters/replay.
 type ReplayResult struct {
 	Replayed int `json:"replayed"`
 }
@@ -162,7 +162,7 @@ type EraseRequest struct {
 	User   string `json:"user"`
 }
 
-// An EraseResult is the response of POST /admin/erase.
+// EraseResult is the response of POST /admin/erase.
 type EraseResult struct {
 	User   string    `json:"user"`
 	At     time.Time `json:"at"`     // when the user was erased, which may have been earlier
@@ -224,7 +224,7 @@ type TailResult struct {
 	Tenants int         `json:"tenants"`          // how many are watched
 }
 
-// A TailEvent is an event in a conversation.
+// TailEvent is a conversation event in a TailResult.
 type TailEvent struct {
 	Tenant         string          `json:"tenant"`
 	ConversationID uint64          `json:"conversation_id"`
@@ -245,7 +245,7 @@ type Inspections struct {
 	Inspections []Inspection `json:"inspections"`
 }
 
-// An action is the handler of a path below admin.
+// An action is the handler of a path below adminPath.
 type action struct {
 	verb string
 	run  func(body []byte) (any, error)

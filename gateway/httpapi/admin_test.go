@@ -14,7 +14,7 @@ import (
 	"kith/internal/service/files"
 )
 
-// A fakeAdmin is an Admin that records its calls.
+// fakeAdmin is an Admin that records its calls.
 type fakeAdmin struct{ replayed int }
 
 func (a *fakeAdmin) Backup(name string) (string, BackupFiles, error) {

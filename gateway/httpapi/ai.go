@@ -27,7 +27,7 @@ type AI interface {
 	Moderations(context.Context, *AIRequest) (any, error)
 }
 
-// An AIRequest is a request to the AI API that the door has let in.
+// AIRequest is an authenticated request to the AI API.
 type AIRequest struct {
 	Caller  entity.Caller
 	MayRead bool   // false for a server key without the scope read
@@ -54,7 +54,7 @@ type AIError struct {
 
 func (e *AIError) Error() string { return e.Message }
 
-// ErrClientClosed is the cause with which the context of an inquiry ends if its client has left, or does not read.
+// ErrClientClosed is the cause with which the context of an AI request ends if its client has left, or does not read.
 var ErrClientClosed = errors.New("the client has left")
 
 const (
@@ -70,7 +70,7 @@ const (
 // its own for half an hour, and downloads may take half.
 func (c Config) maxAIRequests() int { return max(1, c.MaxConns/4) }
 
-// aiRequests are the requests to the AI API in progress.
+// aiRequests counts the AI requests in flight, and cancels them at shutdown.
 type aiRequests struct {
 	ctx  context.Context
 	end  context.CancelCauseFunc
@@ -97,7 +97,7 @@ func (s *Server) addAI(ai AI) {
 	add("moderations", fasthttp.MethodPost, askRules, ai.Moderations)
 }
 
-// serveAI has an inquiry answered by another goroutine, and waits for its reply or its first event. So whatever fails
+// serveAI has an AI request answered by another goroutine, and waits for its reply or its first event. So whatever fails
 // before that has a status of its own.
 func (s *Server) serveAI(x *exchange, answer func(context.Context, *AIRequest) (any, error)) *problem {
 	if s.aiRequests.open.Add(1) > int64(s.cfg.maxAIRequests()) {
@@ -213,7 +213,7 @@ type eventStream struct {
 	w       *io.PipeWriter
 	streams atomic.Bool
 	begun   chan struct{} // closed before the first event
-	done    chan struct{} // closed when the inquiry is answered
+	done    chan struct{} // closed when the request is answered
 	read    bool          // Read was called
 }
 
@@ -262,7 +262,7 @@ func (es *eventStream) Close() error {
 	return es.conn.SetWriteDeadline(time.Now().Add(es.timeout))
 }
 
-// stop ends the inquiry, and waits for it.
+// stop ends the request, and waits for it.
 func (es *eventStream) stop() {
 	es.cancel(ErrClientClosed)
 	_ = es.r.CloseWithError(ErrClientClosed) // It never fails.

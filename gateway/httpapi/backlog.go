@@ -19,19 +19,19 @@ const (
 	minBacklogBytes = 16 << 10
 )
 
-// A backlog has the connections with such a body or response, the oldest first. The listener's mu guards it.
+// backlog has the connections with such a body or response, the oldest first. The listener's mu guards it.
 type backlog struct {
 	conns list.List // of *conn
 	bytes int
 }
 
-// A backlogEntry is what one connection has in the backlog.
+// backlogEntry is one connection's share of the backlog.
 type backlogEntry struct {
 	shared bool // The body of its response is the same for all, and takes no memory of its own.
 	left   int  // Bytes of the response that are not written. Only the goroutine of the connection uses these two.
 
 	bytes   int           // The listener's mu guards these two.
-	element *list.Element // In the backlog; nil: there is no debt.
+	element *list.Element // In the backlog; nil: there is no backlog entry.
 }
 
 // setBacklog sets the bytes that a connection has in the backlog.
@@ -63,7 +63,7 @@ func (c *conn) trackResponse(ctx *fasthttp.RequestCtx) {
 	c.backlog.shared = false
 }
 
-// Write also ends the debt, with its last bytes.
+// Write also ends the backlog entry, with its last bytes.
 func (c *conn) Write(b []byte) (n int, err error) {
 	if n, err = c.Conn.Write(b); c.backlog.left > 0 {
 		if c.backlog.left -= n; c.backlog.left <= 0 {
@@ -75,7 +75,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// clearBacklog ends the debt of a connection, if it has one. The caller holds mu.
+// clearBacklog ends the backlog entry of a connection, if it has one. The caller holds mu.
 func (l *listener) clearBacklog(c *conn) {
 	if c.backlog.element != nil {
 		l.backlog.conns.Remove(c.backlog.element)

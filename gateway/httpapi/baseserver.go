@@ -10,7 +10,7 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// baseServer is a fasthttp server with a limited listener and an orderly shutdown.
+// baseServer wraps a fasthttp server with connection limits and graceful shutdown.
 type baseServer struct {
 	http        *fasthttp.Server
 	limits      limits
@@ -62,7 +62,7 @@ func (s *baseServer) serve(ln net.Listener) error {
 	return nil
 }
 
-// shutdown ends serve. See Door.Shutdown.
+// shutdown ends serve. See Server.Shutdown.
 func (s *baseServer) shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	s.stopped = true

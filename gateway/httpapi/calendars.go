@@ -19,7 +19,7 @@ import (
 // one row, and they would shut out everybody whose calendar the same provider keeps.
 var calendarRate = ratelimit.Rate{Each: 30 * time.Second, Burst: 20}
 
-// A calendarClient is a program that asks for a calendar.
+// calendarClient is the rate limit key of a calendar feed: one calendar at one address.
 type calendarClient struct {
 	from     netip.Prefix
 	calendar conversation.CalendarAddress

@@ -41,10 +41,11 @@ type Console struct {
 	Now      func() time.Time
 }
 
-// A ConsoleHandler is something that the console asks with a POST, and so can anybody at the operator's socket.
+// ConsoleHandler serves a POST endpoint of the console. The endpoint is also available on the
+// operator socket.
 type ConsoleHandler func(operator string, body []byte) (any, error)
 
-// JSONHandler returns a Question whose body is a Req in JSON.
+// JSONHandler returns a ConsoleHandler whose body is a Req in JSON.
 func JSONHandler[Req, Resp any](answer func(operator string, req Req) (Resp, error)) ConsoleHandler {
 	return func(operator string, body []byte) (any, error) {
 		var req Req
@@ -92,14 +93,14 @@ func (i *InternalServer) addConsole() error {
 	})
 }
 
-// A consoleSession is a link, and the session that it becomes.
+// consoleSession is a console sign-in link and, once the link is redeemed, its session.
 type consoleSession struct {
 	operator          string
 	key, cookie, half string // the last two are empty until the link is used
 	until             time.Time
 }
 
-// consoleSessions are only in memory, so a restart signs everybody out.
+// consoleSessions stores console sessions in memory, so a restart ends them.
 type consoleSessions struct {
 	now func() time.Time
 

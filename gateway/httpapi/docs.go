@@ -7,7 +7,7 @@ import (
 )
 
 // Docs returns a function that makes the file of the documentation at a path, or nil if there is
-// none. The file's name tells its type. Only a fixed set of paths may have files, because a Door keeps
+// none. The file's name tells its type. Only a fixed set of paths may have files, because a Server keeps
 // each one that it has made.
 type Docs func(path string) (name string, body func() []byte)
 

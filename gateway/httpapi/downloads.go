@@ -98,7 +98,7 @@ func (x *exchange) byteRange(bytesInAll int64) (from, length int64, p *problem) 
 	return int64(first), int64(last - first + 1), nil
 }
 
-// setFileHeaders says what a file is. Browsers show only pictures, sounds and films, and store none: a cached
+// setFileHeaders says what a file is. Browsers show only images, sounds and videos, and store none: a cached
 // file would outlast its message.
 func (x *exchange) setFileHeaders(f *files.File, size files.Size) {
 	h := &x.ctx.Response.Header
@@ -138,7 +138,7 @@ func (s *Server) stillAllowed(x *exchange) func() error {
 	}
 }
 
-// An downloadBody is a download on its way to a connection.
+// downloadBody streams a file download to a connection.
 type downloadBody struct {
 	*files.Download
 	conn *conn

@@ -15,18 +15,18 @@ import (
 	"kith/internal/service/publicpages"
 )
 
-// An exchange is one request and its response on their way through the wrappers.
+// An exchange is one request and its response on their way through the middleware.
 type exchange struct {
 	ctx     *fasthttp.RequestCtx
-	route   *route          // Door.nowhere until routed has found it
+	route   *route          // Server.notFound until dispatch has found it
 	began   time.Time       // when the request was complete
-	caller  entity.Caller   // set by authenticated
+	caller  entity.Caller   // set by withAuth
 	lease   auth.Lease      // of the caller's token
-	body    []byte          // set by received; reused for other requests, so do not keep it
+	body    []byte          // set by withBody; reused for other requests, so do not keep it
 	allowed func() *problem // checks a server key again; nil: there is none
 	scopes  []pb.Op_Scope   // of a server key
 	begun   bool            // its command may have taken effect
-	place   *pb.FilePlace   // set by linked
+	place   *pb.FilePlace   // set by withFileLink
 	byLink  bool            // whoever asks has only a link that the caller has made
 }
 
@@ -47,7 +47,7 @@ func (x *exchange) internalError() *problem {
 	return refuse(entity.Internal, "something went wrong on the server")
 }
 
-// A handlerFunc does its part of an exchange, or returns why the request is refused.
+// handlerFunc handles an exchange. It returns a problem to refuse the request.
 type handlerFunc func(*exchange) *problem
 
 // withMetrics counts every request and measures its time.
@@ -124,7 +124,7 @@ const anyOrigin = "*"
 const corsMaxAge = "600"
 
 // withCORS lets pages from the configured origins call the API and read the responses
-// (CORS). OPTIONS itself is answered by routed.
+// (CORS). OPTIONS itself is answered by dispatch.
 func (s *Server) withCORS(next handlerFunc) handlerFunc {
 	if len(s.cfg.Origins) == 0 {
 		return next

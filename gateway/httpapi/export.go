@@ -55,7 +55,7 @@ type exports struct {
 	ended map[ratelimit.User]time.Time // the downloads of the last exportCooldown
 }
 
-// A exportSlot is taken by a download.
+// exportSlot is the concurrency slot of one export download.
 type exportSlot struct {
 	began time.Time
 	bytes atomic.Int64
@@ -209,7 +209,7 @@ func stream(ctx *fasthttp.RequestCtx, write func(to io.Writer) error, sent *atom
 	ctx.SetBodyStream(&exportBody{PipeReader: r, conn: ctx.Conn().(*conn), began: time.Now(), bytes: sent}, -1)
 }
 
-// A exportBody is the body of a response that may take long, but not for ever.
+// exportBody streams an export and enforces a minimum transfer rate.
 type exportBody struct {
 	*io.PipeReader
 	conn  *conn

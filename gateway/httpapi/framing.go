@@ -36,7 +36,7 @@ const (
 	singleFields
 )
 
-// header has the value of each field in once, including the space around it. Nil means
+// header has the value of each field in singletonHeaders, including the space around it. Nil means
 // that the field is missing.
 type header [singleFields][]byte
 
@@ -97,7 +97,7 @@ func headerFault(protocol, raw []byte) string {
 	return ""
 }
 
-// add checks a line of the header and stores its value if the field is in once.
+// add checks a line of the header and stores its value if the field is in singletonHeaders.
 func (h *header) add(line []byte) (fault string) {
 	name, value, ok := bytes.Cut(line, []byte{':'})
 	if !ok || !token(name) {

@@ -214,9 +214,8 @@ func TestFraming_HeaderTooLarge(t *testing.T) {
 	}
 }
 
-// A stalledConn connection is one whose client has sent something and then nothing more. A
-// read that waits for the rest fails at once with the deadline's error, without waiting
-// for the deadline.
+// stalledConn simulates a client that stops sending. A read that would block fails at once with a
+// deadline error.
 type stalledConn struct {
 	net.Conn
 	sent   io.Reader
@@ -241,7 +240,7 @@ func (s *stalledConn) Read(b []byte) (int, error) {
 	return 0, &net.OpError{Op: "read", Err: os.ErrDeadlineExceeded}
 }
 
-// A presetListener listener returns a given connection first, and then those that it accepts.
+// presetListener returns a given connection before those that it accepts.
 type presetListener struct {
 	net.Listener
 	first chan net.Conn

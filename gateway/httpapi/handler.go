@@ -14,12 +14,13 @@ import (
 	"kith/gateway/ratelimit"
 )
 
-// A Handler answers the methods that have the option `gateway`. It may wait.
+// Handler serves the methods with the option `gateway`, which need I/O and so cannot run in an
+// entity. It may block.
 type Handler interface {
 	Answer(v *RequestInfo, req proto.Message) (proto.Message, error)
 }
 
-// A RequestInfo is what a Desk knows about a request, apart from its body.
+// RequestInfo is the request metadata that a Handler receives.
 type RequestInfo struct {
 	Caller    entity.Caller // zero if the method needs no token
 	From      netip.Addr
@@ -27,12 +28,12 @@ type RequestInfo struct {
 	Cookie    func(name string) string
 	SetCookie *http.Cookie // for the response, also if it is an error
 
-	// These are as in an Inquiry, and only for the Desks of Deps.
+	// These are as in an AIRequest, and only for the Handlers of Deps.
 	MayRead bool
 	Allowed func() error
 }
 
-// callHandler passes a request to the Desk of its service.
+// callHandler passes a request to the Handler of its service.
 func (s *Server) callHandler(x *exchange, req proto.Message) (proto.Message, *problem) {
 	if err := x.route.method.CheckCaller(x.caller); err != nil {
 		return nil, refusal(err)

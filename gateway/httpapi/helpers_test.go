@@ -90,14 +90,14 @@ func (n *fakeNode) asked(method string) (calls []*entity.Call) {
 	return calls
 }
 
-// fixture is a Door on loopback with its dependencies.
+// fixture is a Server on loopback with its dependencies.
 type fixture struct {
 	server   *Server
 	ln       net.Listener
 	addr     string
 	node     *fakeNode
 	metrics  *prometheus.Registry
-	requests *ratelimit.Requests // another door would share them
+	requests *ratelimit.Requests // another transport would share them
 	log      *syncBuffer
 	key      ed25519.PrivateKey
 	served   chan error // what Serve returned
@@ -139,7 +139,7 @@ func start(tb testing.TB, change func(*Config)) *fixture {
 	return fx
 }
 
-// listen serves w.door until the test ends.
+// listen serves fx.server until the test ends.
 func (fx *fixture) listen(tb testing.TB, ln net.Listener) {
 	tb.Helper()
 	fx.ln, fx.addr = ln, ln.Addr().String()
@@ -154,7 +154,7 @@ func (fx *fixture) listen(tb testing.TB, ln net.Listener) {
 	})
 }
 
-// prepare makes a Door that does not listen.
+// prepare makes a Server that does not listen.
 func prepare(tb testing.TB, change func(*Config)) *fixture {
 	tb.Helper()
 	_, key, err := ed25519.GenerateKey(nil)

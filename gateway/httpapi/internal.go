@@ -62,11 +62,10 @@ type InternalDeps struct {
 	MetricsTokenFile string   // file with the token for /metrics; empty: there is no token
 }
 
-// InternalServer is the HTTP server for operators. It has two listeners. At a TCP address,
-// everybody can see whether the server is healthy, and clients with the metrics token can
-// read the metrics. All other pages show data from memory or change something, so they
-// are only at a Unix socket, where the kernel identifies the user. There they can
-// get a link that lets their browser use some of these pages (console.go).
+// InternalServer serves health checks and operator endpoints on two listeners. The TCP listener
+// serves health to any client, and metrics to clients with the metrics token. All other endpoints
+// expose data or change state, so they need the Unix socket, where the kernel identifies the user.
+// A link issued there gives a browser access to some of them (console.go).
 type InternalServer struct {
 	deps    InternalDeps
 	pages   map[string]fasthttp.RequestHandler // by path
@@ -79,7 +78,7 @@ type InternalServer struct {
 	port            atomic.Pointer[net.TCPAddr] // at which address listens
 }
 
-// NewInternal returns an Internal. It listens when Serve and ServeOperator are called.
+// NewInternal returns an InternalServer. It listens when Serve and ServeOperator are called.
 func NewInternal(deps InternalDeps) (*InternalServer, error) {
 	if deps.MetricsTokenFile != "" {
 		if _, err := auth.ReadSecret(deps.MetricsTokenFile); err != nil {
@@ -144,7 +143,7 @@ func (i *InternalServer) Serve(ln net.Listener) error {
 // ServeOperator serves the connections of a listener that ListenOperator made.
 func (i *InternalServer) ServeOperator(ln net.Listener) error { return i.socket.serve(ln) }
 
-// Shutdown ends Serve and ServeOperator like Door.Shutdown. Call it last: until then the
+// Shutdown ends Serve and ServeOperator like Server.Shutdown. Call it last: until then the
 // operator can see what the process is waiting for.
 func (i *InternalServer) Shutdown(ctx context.Context) error {
 	return errors.Join(i.address.shutdown(ctx), i.socket.shutdown(ctx))

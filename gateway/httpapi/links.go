@@ -19,11 +19,12 @@ import (
 // fileLinkTTL is how long a link to a file works at most.
 const fileLinkTTL = time.Hour
 
-// A fileLink lets a player or a download fetch one file, which cannot send a token. It is that token and the
-// place of the file, encrypted. So each request is checked as if it came from whoever has made the link.
-// The key is only in memory: after a restart clients ask for new links. The nodes of a cluster share one.
+// fileLink is the content of a URL for clients that cannot send a token, such as media players. It
+// holds the creator's token and the file's location, encrypted, so each request is authorized as
+// the creator. The key is in memory only: clients request new links after a restart. The nodes of a
+// cluster share one key.
 type fileLink struct {
-	Until         int64          `json:"t"` // Unix seconds, by Door.now
+	Until         int64          `json:"t"` // Unix seconds, by Server.now
 	Place         []byte         `json:"p"`
 	Authorization string         `json:"a,omitempty"`
 	User          string         `json:"u,omitempty"` // as whom a server key acts

@@ -46,7 +46,7 @@ type listener struct {
 	addresses   *ratelimit.Addresses
 	connMetrics connMetrics
 
-	mu        sync.Mutex // guards the fields below, and conn.place
+	mu        sync.Mutex // guards the fields below, and conn.evictable
 	conns     map[*conn]struct{}
 	evictable ratelimit.EvictionQueue[*conn] // may be closed to make room
 	backlog   backlog
@@ -125,7 +125,7 @@ func (l *listener) evict(m *ratelimit.Entry[*conn]) bool {
 	return true
 }
 
-// evictLocked does the work of displace. The caller holds mu.
+// evictLocked does the work of evict. The caller holds mu.
 func (l *listener) evictLocked(c *conn) {
 	l.connMetrics.evicted.Inc()
 	l.releaseLocked(c)
@@ -151,7 +151,7 @@ func (l *listener) releaseLocked(c *conn) {
 	c.removeEvictable()
 }
 
-// removeEvictable removes a connection from quiet. The caller holds mu.
+// removeEvictable removes a connection from listener.evictable. The caller holds mu.
 func (c *conn) removeEvictable() {
 	if c.evictable != nil {
 		c.listener.evictable.Remove(c.evictable)
@@ -159,7 +159,7 @@ func (c *conn) removeEvictable() {
 	}
 }
 
-// markBusy protects the connection from being closed to make room for others, until rest is
+// markBusy protects the connection from being closed to make room for others, until markIdle is
 // called. Its request is complete.
 func (c *conn) markBusy() {
 	c.listener.mu.Lock()
@@ -168,7 +168,7 @@ func (c *conn) markBusy() {
 	c.removeEvictable()
 }
 
-// markIdle ends the protection that work began.
+// markIdle ends the protection that markBusy began.
 func (c *conn) markIdle() {
 	l := c.listener
 	l.mu.Lock()
@@ -196,13 +196,13 @@ type conn struct {
 	prefix    netip.Prefix            // the address or network for limits.perIP; the zero Prefix: no limit
 	proxied   bool                    // the peer is a trusted proxy
 	inspector requestInspector        // for the request that is being read
-	evictable *ratelimit.Entry[*conn] // in listener.quiet; nil while protected by work
+	evictable *ratelimit.Entry[*conn] // in listener.evictable; nil while protected by markBusy
 	unread    atomic.Bool             // the peer may be sending data that will not be read
 	backlog   backlogEntry
 	once      sync.Once
 }
 
-// Read also passes the data to intake.
+// Read also passes the data to the inspector.
 func (c *conn) Read(b []byte) (n int, err error) {
 	n, err = c.Conn.Read(b)
 	c.inspector.inspect(b[:n])

@@ -10,7 +10,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// A mediaType is a supported media type.
+// mediaType is a supported media type.
 type mediaType struct {
 	name    string // the Content-Type of responses
 	payload wire.Payload

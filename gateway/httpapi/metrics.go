@@ -19,7 +19,7 @@ type metrics struct {
 	connMetrics connMetrics
 }
 
-// connMetrics are the metrics of a listener.
+// connMetrics holds the connection metrics of a listener.
 type connMetrics struct {
 	open              prometheus.Gauge
 	rejected, evicted prometheus.Counter

@@ -2,10 +2,9 @@ package httpapi
 
 import "github.com/valyala/fasthttp"
 
-// An requestInspector inspects the bytes of one request as they arrive. It finds two things that
-// fasthttp does not report. First, a first line that ends with only a line feed. Second,
-// data after the request: fasthttp reads ahead, and might take this data for another
-// request, which a proxy in front has never seen.
+// requestInspector examines the raw bytes of a request for two faults that fasthttp does not
+// report: a request line that ends in a bare line feed, and trailing data. fasthttp might parse
+// trailing data as a second request that a proxy has never seen.
 type requestInspector struct {
 	bytes int // all received bytes
 	line  int // bytes of the first line and of the empty lines before it

@@ -21,7 +21,7 @@ import (
 	"kith/internal/service/publicpages"
 )
 
-// Public tribes have pages for people without an account: /t/<id>, /t/<id>/<seq>, and below both the refs of their pictures.
+// Public tribes have pages for people without an account: /t/<id>, /t/<id>/<seq>, and below both the refs of their images.
 // /t/ lists them.
 
 // A Site is a tenant as the open web knows it.
@@ -33,23 +33,23 @@ type Site struct {
 func (s Site) origin() string { return strings.TrimRight(s.URL, "/") }
 
 const (
-	// publicPagePolicy lets such a page have its stylesheet and its pictures, and nothing else.
+	// publicPagePolicy lets such a page have its stylesheet and its images, and nothing else.
 	publicPagePolicy = "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 	// robots keeps crawlers away from all but these pages.
 	robots = "User-agent: *\nAllow: " + publicpages.Prefix + "\nAllow: " + publicpages.SitemapPath + "\nAllow: /docs\nAllow: /art/\nDisallow: /\nCrawl-delay: 2\n"
 	// maxSites bounds the tenants that are asked for one page. Further ones need host names of their own.
 	maxSites = 16
-	// maxPublicImageBytes bounds a picture on the web. A thumbnail has at most 6.6 MB, if it is transparent noise.
+	// maxPublicImageBytes bounds an image on the web. A thumbnail has at most 6.6 MB, if it is transparent noise.
 	maxPublicImageBytes = 7 << 20
 )
 
-// The rates of one address. An album has 60 pictures on a page.
+// The rates of one address. An album has 60 images on a page.
 var (
 	pageRate  = ratelimit.Rate{Each: time.Second, Burst: 30}
 	imageRate = ratelimit.Rate{Each: 50 * time.Millisecond, Burst: 300}
 )
 
-// A visitorKey is an address that asks for pages or for pictures.
+// visitorKey is the rate limit key of public pages. Images are counted separately.
 type visitorKey struct {
 	address netip.Prefix
 	image   bool
@@ -119,7 +119,7 @@ func sitesAt(all []Site, host string) []Site {
 	return there[:min(len(there), maxSites)]
 }
 
-// servePublic responds with a page or a picture of the first tenant that has it.
+// servePublic responds with a page or an image of the first tenant that has it.
 func (s *Server) servePublic(x *exchange, sites []Site, place *pb.FilePlace, client bool) *problem {
 	from := ratelimit.SiteOf(s.client(x)).Addr() // One customer has many addresses, and must not get a share of the transfers for each.
 	for _, site := range sites {
@@ -172,8 +172,8 @@ func (s *Server) servePublicPage(x *exchange, visit *publicpages.Request) *probl
 	return nil
 }
 
-// servePublicImage responds with a thumbnail. A picture that has none stands in for it, unless it is larger than any thumbnail.
-// Films and documents are for people with an account.
+// servePublicImage responds with a thumbnail. An image that has none stands in for it, unless it is larger than any thumbnail.
+// Videos and documents are for people with an account.
 func (s *Server) servePublicImage(x *exchange) *problem {
 	size, ok := map[string]files.Size{"": files.Medium, "small": files.Small}[string(x.ctx.QueryArgs().Peek("size"))]
 	if !ok || s.files == nil {

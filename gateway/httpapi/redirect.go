@@ -7,7 +7,7 @@ import (
 )
 
 // Redirect redirects browsers from path to the address that the function returns, which is called
-// for each request. Lead may be called while the Door serves.
+// for each request. Redirect may be called while the Server serves.
 func (s *Server) Redirect(path string, to func() (string, error)) {
 	s.redirects.Store(path, &route{name: "lead", verbs: []string{fasthttp.MethodGet}, latency: s.metrics.latency.WithLabelValues("lead"), serve: func(x *exchange) *problem {
 		there, err := to()
@@ -22,7 +22,7 @@ func (s *Server) Redirect(path string, to func() (string, error)) {
 	}})
 }
 
-// redirectRoute returns the route of a path that Lead was called for, or nil.
+// redirectRoute returns the route of a path that Redirect was called for, or nil.
 func (s *Server) redirectRoute(path string) *route {
 	r, _ := s.redirects.Load(path)
 	lead, _ := r.(*route)

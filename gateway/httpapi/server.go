@@ -25,11 +25,11 @@ import (
 	"kith/internal/service/files"
 )
 
-// Deps are the dependencies of a Door. All of them but those from Page on are required.
+// Deps are the dependencies of a Server. All of them but those from Page on are required.
 type Deps struct {
 	Registry  *entity.Registry
 	Submitter invoke.Submitter
-	Handler   Handler                                 // for the services that are not in Desks
+	Handler   Handler                                 // for the services that are not in Handlers
 	Tenant    func(name string) (entity.Tenant, bool) // for server keys
 	Tokens    Verifier                                // cached: it is called for every request
 	Policy    func(entity.Tenant) *policy.Policy      // nil for a tenant that is not served
@@ -49,7 +49,7 @@ type Deps struct {
 	Processors func(entity.Tenant) processors.Register // for its page, which needs Sites; nil: there is none
 }
 
-// A Server is the HTTP server of the API.
+// Server serves the public HTTP API.
 type Server struct {
 	cfg       Config
 	registry  *entity.Registry
@@ -72,9 +72,9 @@ type Server struct {
 	files         *files.Service
 	links         cipher.AEAD
 	sharedLinks   atomic.Pointer[cipher.AEAD]
-	redirects     sync.Map // *route by path; see Lead
+	redirects     sync.Map // *route by path; see Redirect
 	docs          Docs
-	documents     sync.Map // *route by path; see documenting
+	documents     sync.Map // *route by path; see docsRoute
 	publicPages   *route   // for all paths below its own; nil: there is none
 	notFound      *route   // for requests that match no route
 	aiRequests    aiRequests
@@ -82,7 +82,7 @@ type Server struct {
 	base          *baseServer
 }
 
-// New returns a Door with the limits of cfg. It listens when Serve is called.
+// New returns a Server with the limits of cfg. It listens when Serve is called.
 func New(cfg Config, deps Deps) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -140,7 +140,7 @@ func (s *Server) settings() *fasthttp.Server {
 	srv.Handler = s.serve
 	srv.ErrorHandler = s.serveMalformed
 	srv.ReadBufferSize = s.cfg.MaxHeaderBytes
-	// Bodies are read by received. fasthttp insists on reading at least one byte of a
+	// Bodies are read by withBody. fasthttp insists on reading at least one byte of a
 	// body before that.
 	srv.StreamRequestBody, srv.MaxRequestBodySize = true, 1
 	return srv
@@ -174,7 +174,7 @@ func (s *Server) serveMalformed(ctx *fasthttp.RequestCtx, err error) {
 }
 
 // recoverPanic is deferred. It recovers from panics outside of the handlers, and closes the
-// connection. Panics in handlers are handled by recovered.
+// connection. Panics in handlers are handled by withRecovery.
 func (s *Server) recoverPanic(ctx *fasthttp.RequestCtx) {
 	if r := recover(); r != nil {
 		s.logPanic("none", r)

@@ -63,8 +63,7 @@ var pageTypes = map[string]string{
 	".woff2":       "font/woff2",
 }
 
-// A staticFile is a file of the page. Its tag and each compressed form are made once, at the first request
-// for them.
+// staticFile is a file of the web client. Its ETag and compressed forms are computed on first use.
 type staticFile struct {
 	kind, cache string
 	tag         func() string

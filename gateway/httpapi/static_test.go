@@ -15,7 +15,7 @@ import (
 // script compresses well.
 var script = strings.Repeat("render('hello');\n", 500)
 
-// withPage starts a Door with a page of three files.
+// withPage starts a Server with a page of three files.
 func withPage(t *testing.T) *fixture {
 	t.Helper()
 	fx := prepare(t, nil)

@@ -153,7 +153,7 @@ func (s *Server) writeUpload(x *exchange, ref string, piece files.Chunk) *proble
 	if p := x.checksum(&piece); p != nil {
 		return p
 	}
-	c.markBusy() // The depot limits how many there are.
+	c.markBusy() // The Service limits how many there are.
 	u, err := s.files.Write(x.caller, ref, piece)
 	if body.detach(); body.whole {
 		_ = x.ctx.Request.CloseBodyStream() // It cannot fail: the body was read to its end.
@@ -192,7 +192,7 @@ func (x *exchange) setUploadHeaders(u files.Upload) {
 	}
 }
 
-// fileRefusal returns the problem for an error of the depot.
+// fileRefusal returns the problem for an error of the Service.
 func fileRefusal(err error) *problem {
 	p := refusal(entity.Public(err))
 	switch {
@@ -210,7 +210,7 @@ func fileRefusal(err error) *problem {
 	return p
 }
 
-// An uploadBody is a body that may take long, but not for ever.
+// uploadBody reads the body of an upload and enforces a minimum transfer rate.
 type uploadBody struct {
 	conn      *conn
 	stream    io.Reader // nil: there is no body

@@ -2,10 +2,9 @@ package ratelimit
 
 import "sync"
 
-// Cache is a map that keeps a bounded number of keys, the recently used ones. It has two
-// generations. When the young one is full, it becomes the old one, and the previous old one
-// is dropped. This costs two lookups, but needs no linked list. It is safe for concurrent
-// use.
+// Cache is a bounded map with approximate LRU eviction. It has two generations: when the young one
+// is full, it replaces the old one. This costs two lookups but needs no linked list. It is safe for
+// concurrent use.
 type Cache[K comparable, V any] struct {
 	limit int // number of keys; half of them in each generation
 
@@ -13,7 +12,7 @@ type Cache[K comparable, V any] struct {
 	young, old map[K]V
 }
 
-// NewCache returns a Recent with at most limit keys.
+// NewCache returns a Cache with at most limit keys.
 func NewCache[K comparable, V any](limit int) *Cache[K, V] {
 	return &Cache[K, V]{limit: limit, young: map[K]V{}}
 }

@@ -5,35 +5,34 @@ import (
 	"net/netip"
 )
 
-// A EvictionQueue holds connections of which one can be evicted to make room for a new one. It
-// chooses the network that has the most connections, and there the oldest connection. So a
-// client that opens thousands of connections only evicts its own, and ordinary clients have
-// enough time to sign in. The zero value is empty. It is not safe for concurrent use.
+// EvictionQueue chooses the connection to close when a listener is full: the oldest one of the
+// network with the most connections. A client that opens thousands of connections therefore evicts
+// only its own. The zero value is empty. It is not safe for concurrent use.
 type EvictionQueue[C any] struct {
 	networks map[netip.Prefix]*network[C]
 	order    networkHeap[C]
-	entered  uint64 // number of members that have entered so far
+	entered  uint64 // number of entries that have entered so far
 }
 
-// A Entry is one connection in a Crowd.
+// Entry is a connection in an EvictionQueue.
 type Entry[C any] struct {
 	Conn C
 
 	address       netip.Prefix
-	number        uint64 // grows with each member that enters
+	number        uint64 // grows with each entry that enters
 	network       *network[C]
 	before, after *Entry[C] // in the same network, by age
 }
 
-// network holds the members of one network.
+// network holds the entries of one network.
 type network[C any] struct {
 	prefix      netip.Prefix
 	size        int
 	first, last *Entry[C] // the oldest and the newest
-	index       int       // in Crowd.order
+	index       int       // in EvictionQueue.order
 }
 
-// networkBits is the prefix length by which IPv6 members are grouped. A rented server
+// networkBits is the prefix length by which IPv6 entries are grouped. A rented server
 // may have a whole /48, which contains 65,536 of the /64 networks that AddressOf
 // returns.
 const networkBits = 48
@@ -71,7 +70,7 @@ func (w *EvictionQueue[C]) Add(conn C, address netip.Prefix) *Entry[C] {
 	return e
 }
 
-// Remove removes a member.
+// Remove removes an entry.
 func (w *EvictionQueue[C]) Remove(e *Entry[C]) {
 	n := e.network
 	if e.before != nil {
@@ -92,7 +91,7 @@ func (w *EvictionQueue[C]) Remove(e *Entry[C]) {
 	delete(w.networks, n.prefix)
 }
 
-// Next returns the member to evict first, or nil if there are no members.
+// Next returns the entry to evict first, or nil if there are no entries.
 func (w *EvictionQueue[C]) Next() *Entry[C] {
 	if len(w.order) == 0 {
 		return nil
@@ -100,7 +99,7 @@ func (w *EvictionQueue[C]) Next() *Entry[C] {
 	return w.order[0].first
 }
 
-// NextOf returns the oldest member with the given address, or nil if there is none.
+// NextOf returns the oldest entry with the given address, or nil if there is none.
 func (w *EvictionQueue[C]) NextOf(address netip.Prefix) *Entry[C] {
 	n := w.networks[networkOf(address)]
 	if n == nil {
@@ -114,7 +113,7 @@ func (w *EvictionQueue[C]) NextOf(address netip.Prefix) *Entry[C] {
 	return nil
 }
 
-// networkHeap is a heap of networks. The next member to evict is in the first one.
+// networkHeap is a heap of networks. The next entry to evict is in the first one.
 type networkHeap[C any] []*network[C]
 
 func (o networkHeap[C]) Len() int { return len(o) }

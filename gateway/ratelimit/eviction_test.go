@@ -44,7 +44,7 @@ func TestEvictionQueue_LargestNetworkFirst(t *testing.T) {
 	}
 }
 
-// Next returns the same member as a search through all members.
+// Next returns the same entry as a search through all entries.
 func TestEvictionQueue_MatchesLinearSearch(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var w EvictionQueue[int]

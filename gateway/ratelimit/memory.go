@@ -61,7 +61,7 @@ func (r *Requests) ReserveMemory(u User, bytes int) *entity.Error {
 	return nil
 }
 
-// ReleaseMemory releases memory that Hold counted.
+// ReleaseMemory releases memory that ReserveMemory counted.
 func (r *Requests) ReleaseMemory(u User, bytes int) {
 	r.memory.all.Add(-int64(bytes))
 	s := r.memory.shard(u)

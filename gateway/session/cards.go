@@ -13,7 +13,7 @@ import (
 )
 
 // A client follows a person by subscribing to the channel "p:<user id>", which is no log. Nothing
-// of it is stored: the hub knows who follows whom, and asks People.Get as the follower. It asks
+// of it is stored: the hub knows who follows whom, and asks People.Get as the viewer. It asks
 // again when the log of either of them has an event, or when the person has come or gone, and
 // sends the card to the client if it has changed. So the rules are applied to every card, and a
 // change of them reaches those who are looking.
@@ -25,40 +25,40 @@ const (
 	personChannel = "p:"
 	peopleMethod  = "People.Get"
 
-	// roundInterval is the shortest time between two questions about the same person for the same
-	// follower, except for new subscriptions. Half a second, so that a change of privacy takes
+	// roundInterval is the shortest time between two queries about the same person for the same
+	// viewer, except for new subscriptions. Half a second, so that a change of privacy takes
 	// effect within one.
 	roundInterval = 500 * time.Millisecond
-	// maxViewers bounds the followers of one person, because each change costs a question for
+	// maxViewers bounds the viewers of one person, because each change costs a query for
 	// each of them. Others use People.Get. 1,000 take about 20 ms of CPU time.
 	maxViewers = 1000
-	// maxCardSubscriptions bounds the memory for all followers to about 100 MB.
+	// maxCardSubscriptions bounds the memory for all viewers to about 100 MB.
 	maxCardSubscriptions = 1 << 19
 	// maxFollowedWhenBusy applies to each user while half of these are taken, so that a few accounts cannot take the rest. 100: a screen.
 	maxFollowedWhenBusy = 100
-	// maxCardQueries bounds the questions in progress, except those for new subscriptions. The host
+	// maxCardQueries bounds the queries in progress, except those for new subscriptions. The host
 	// answers them in turns with those of clients, and a storm of changes must not fill its lines.
 	maxCardQueries = 8
-	// maxQueriesPerRound bounds those of one follower, who is not charged for them. 20: the cards of a thousand people, or of twenty groups.
+	// maxQueriesPerRound bounds those of one viewer, who is not charged for them. 20: the cards of a thousand people, or of twenty groups.
 	maxQueriesPerRound = 20
 )
 
-// cardTracker knows who follows whom.
+// cardTracker tracks subscriptions to profile cards and schedules their refresh.
 type cardTracker struct {
 	method *entity.Method // People.Get; nil: no feature has cards
 	seed   maphash.Seed
 	count  atomic.Int64 // all follows; while it is 0, nobody has to lock mu
 	next   atomic.Int64 // the next round does not begin before this, in Unix milliseconds
 
-	mu       sync.Mutex // guards the fields below and those of followers; held for less than 0.1 ms
+	mu       sync.Mutex // guards the fields below and those of viewers; held for less than 0.1 ms
 	viewers  map[userKey]*viewer
 	of       map[userKey][]*cardSubscription // by the person who is followed
 	changed  map[userKey]struct{}            // people whose log or presence has changed since the last round
 	queue    []*viewer                       // who has stale cards
 	deferred []*viewer                       // who of them has to wait for the next round
 	rounds   int                             // that have begun
-	inFlight int                             // questions in progress for which no client waits
-	overload bool                            // the backend refuses questions in this round
+	inFlight int                             // queries in progress for which no client waits
+	overload bool                            // the backend refuses queries in this round
 }
 
 // A viewer is a user who follows people, on any of their devices.
@@ -67,19 +67,19 @@ type viewer struct {
 	follows  map[uint64]*cardSubscription // by the number of the person
 	stale    []*cardSubscription          // whose cards have to be asked for
 	waiting  int                          // subscribe commands without a reply
-	inFlight bool                         // a question is in progress
-	queued   bool                         // people.queue or people.resting has it
-	round    int                          // of their latest question from the queue
-	asked    int                          // such questions in that round
+	inFlight bool                         // a query is in progress
+	queued   bool                         // cardTracker.queue or cardTracker.deferred has it
+	round    int                          // of their latest query from the queue
+	asked    int                          // such queries in that round
 }
 
-// A cardSubscription is one person whom a follower follows.
+// cardSubscription is one viewer's subscription to one user's card.
 type cardSubscription struct {
 	by       *viewer
 	user     string             // id of the person
 	via      uint64             // the group in which both may be acquainted, or 0
 	card     uint64             // hash of the latest card
-	sessions []*Session         // of the follower, which receive the card
+	sessions []*Session         // of the viewer, which receive the card
 	waiting  []pendingSubscribe // subscribe commands without a reply; one for each session at most
 	stale    bool               // by.stale has it
 }
@@ -89,7 +89,7 @@ func (f *cardSubscription) person() userKey {
 	return userKey{t, entity.UserNumber(t, f.user)}
 }
 
-// A pendingSubscribe is a subscribe command that is answered with the card.
+// pendingSubscribe is a subscribe command that waits for its first card.
 type pendingSubscribe struct {
 	session   *Session
 	id        uint32 // of the command
@@ -163,7 +163,7 @@ func (f *cardSubscription) mark() {
 	}
 }
 
-// busy reports whether a question for a user is in progress. New subscriptions then share the
+// busy reports whether a query for a user is in progress. New subscriptions then share the
 // next one.
 func (t *cardTracker) busy(k userKey) bool {
 	if t.count.Load() == 0 {
@@ -290,7 +290,7 @@ func (t *cardTracker) markAll(k userKey) {
 	}
 }
 
-// enqueue adds a follower to the queue. The caller holds mu.
+// enqueue adds a viewer to the queue. The caller holds mu.
 func (t *cardTracker) enqueue(by *viewer) {
 	if !by.queued {
 		by.queued = true
@@ -298,14 +298,14 @@ func (t *cardTracker) enqueue(by *viewer) {
 	}
 }
 
-// A cardQuery asks for the cards of some people whom a user follows.
+// cardQuery is one People.Get call for a batch of a viewer's subscriptions.
 type cardQuery struct {
 	by        *viewer
 	follows   []*cardSubscription
 	requested bool // a client waits for it
 }
 
-// begin returns the next question for a follower, unless one is in progress. All of its people
+// begin returns the next query for a viewer, unless one is in progress. All of its people
 // have the same group. While a client waits, it has only those whom clients wait for. The caller holds mu.
 func (t *cardTracker) begin(by *viewer) (q cardQuery, ok bool) {
 	if by.inFlight || len(by.stale) == 0 {
@@ -337,7 +337,7 @@ func (t *cardTracker) begin(by *viewer) (q cardQuery, ok bool) {
 	return q, true
 }
 
-// dequeue returns the next question of the queue, if another one may be in progress.
+// dequeue returns the next query of the queue, if another one may be in progress.
 func (t *cardTracker) dequeue() (q cardQuery, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -356,7 +356,7 @@ func (t *cardTracker) dequeue() (q cardQuery, ok bool) {
 		if q, ok = t.begin(by); ok {
 			by.asked++
 			return q, true
-		} // Otherwise a question is in progress, and the next one follows it.
+		} // Otherwise a query is in progress, and the next one follows it.
 	}
 	return cardQuery{}, false
 }
@@ -412,8 +412,8 @@ func (t *cardTracker) retry(f *cardSubscription) {
 	t.changed[f.person()] = struct{}{}
 }
 
-// end ends the question of a follower, and returns their next one if a client waits for it. Otherwise they go to the
-// end of the queue, so that a few with thousands of questions hold up nobody. After an overload, the next round continues.
+// end ends the query of a viewer, and returns their next one if a client waits for it. Otherwise they go to the
+// end of the queue, so that a few with thousands of queries hold up nobody. After an overload, the next round continues.
 func (t *cardTracker) end(q cardQuery, err *entity.Error) (next cardQuery, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -39,9 +39,9 @@ func (s *Session) subscribePerson(id uint32, req *protocol.SubscribeRequest) {
 	}
 }
 
-// joinsCardQuery reports whether a command can share a question with others, so that it does not count
+// joinsCardQuery reports whether a command can share a query with others, so that it does not count
 // as a request: a client that has reconnected subscribes to everybody on its screen at once. When a
-// question is full, the next command counts again. The caller holds mu.
+// query is full, the next command counts again. The caller holds mu.
 func (s *Session) joinsCardQuery(cmd *protocol.Command) bool {
 	free := s.shared < entity.MaxPeople && strings.HasPrefix(cmd.GetSubscribe().GetChannel(), personChannel) && s.hub.people.busy(keyOf(s.caller))
 	if free {
@@ -61,7 +61,7 @@ func (h *Hub) tickPeople() {
 	}
 }
 
-// queryCards asks People.Get as the follower.
+// queryCards asks People.Get as the viewer.
 func (h *Hub) queryCards(q cardQuery) {
 	req := &pb.GetPeopleRequest{ConversationId: q.follows[0].via, UserIds: make([]string, len(q.follows))}
 	for i, f := range q.follows {
@@ -77,7 +77,7 @@ func (h *Hub) queryCards(q cardQuery) {
 	})
 }
 
-// sendCards sends the cards, and then asks the next question.
+// sendCards sends the cards, and then asks the next query.
 func (h *Hub) sendCards(q cardQuery, r entity.Result) {
 	defer h.flush()
 	var cards []*pb.PersonItem

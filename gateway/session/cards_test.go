@@ -14,13 +14,13 @@ import (
 	"kith/gateway/wire"
 )
 
-// A cardFixture is a world whose people have cards. By default, everybody sees whether others are online.
+// cardFixture is a fixture whose people have cards. By default, everybody sees whether others are online.
 type cardFixture struct {
 	*fixture
 	cards   map[string]*pb.PersonItem // nil: the person does not exist
 	blocked map[[2]string]bool        // person, viewer
 	refuse  *entity.Error
-	asked   []int // the number of people in each question
+	asked   []int // the number of people in each query
 }
 
 func newCardFixture(t testing.TB, configure ...func(*Config)) *cardFixture {
@@ -133,7 +133,7 @@ func TestCards_AnnounceOnlineOnce(t *testing.T) {
 }
 
 func TestCards_Refresh(t *testing.T) {
-	t.Run("a change in the log of the follower is asked for, too", func(t *testing.T) {
+	t.Run("a change in the log of the viewer is asked for, too", func(t *testing.T) {
 		n := newCardFixture(t)
 		ann := n.signedIn("ann")
 		ann.watch("p:bob")
@@ -248,7 +248,7 @@ func TestCards_Subscribe(t *testing.T) {
 		n.settle()
 		expect(t, ann.got())
 	})
-	t.Run("a user follows a limited number of people, and a person has a limited number of followers", func(t *testing.T) {
+	t.Run("a user follows a limited number of people, and a person has a limited number of viewers", func(t *testing.T) {
 		n := newCardFixture(t)
 		MaxFollowed.Set(&n.policy, 1)
 		ann := n.signedIn("ann")
@@ -348,7 +348,7 @@ func TestCards_SharedQueryIsStillCharged(t *testing.T) {
 	}
 }
 
-// BenchmarkLeavingWhileWaiting is the time for which a user who hangs up holds the lock of all followers, for each subscription.
+// BenchmarkLeavingWhileWaiting is the time for which a user who hangs up holds the lock of all viewers, for each subscription.
 func BenchmarkLeavingWhileWaiting(b *testing.B) {
 	const follows = 3000
 	for range b.N/follows + 1 {
@@ -381,7 +381,7 @@ func TestCards_ViewersTakeTurns(t *testing.T) {
 	n := newCardFixture(t)
 	for i := range maxCardQueries {
 		fc := n.signedIn(fmt.Sprint("hog", i))
-		for group := range 50 { // Each group needs a question of its own.
+		for group := range 50 { // Each group needs a query of its own.
 			c := fc.watchCommand(fmt.Sprint("p:user", group))
 			c.Subscribe.Data = fmt.Appendf(nil, `{"conversation_id":%d}`, 1+group)
 			fc.send(c)
@@ -408,7 +408,7 @@ func TestCards_ViewersTakeTurns(t *testing.T) {
 func TestCards_QueriesPerRoundAreLimited(t *testing.T) {
 	n := newCardFixture(t)
 	eve := n.signedIn("eve")
-	const groups = 2*maxQueriesPerRound + 1 // Each needs a question of its own.
+	const groups = 2*maxQueriesPerRound + 1 // Each needs a query of its own.
 	for group := range groups {
 		c := eve.watchCommand(fmt.Sprint("p:user", group))
 		c.Subscribe.Data = fmt.Appendf(nil, `{"conversation_id":%d}`, 1+group)

@@ -18,7 +18,8 @@ const (
 	retryAfter = time.Second
 )
 
-// A logRead is a read of logs. A session has at most one in progress.
+// logRead is a backend read of channel positions or of a page of events. A session has at most one
+// in flight.
 type logRead struct {
 	recheck []entity.Ref // read the positions of these channels; nil: read a page of events
 	ref     entity.Ref
@@ -106,7 +107,7 @@ func (s *Session) read(r logRead) {
 	s.hub.backend.Replay(s.caller, s.gone, r.ref, r.after, r.limit, func(p entity.Page) { s.onReplay(r, p) })
 }
 
-// onPositions handles the positions of dubious channels. It announces new channels, and
+// onPositions handles the positions of unconfirmed channels. It announces new channels, and
 // removes those that have ended.
 func (s *Session) onPositions(all []entity.Position) {
 	defer s.hub.flush()
@@ -135,7 +136,7 @@ func (s *Session) onPositions(all []entity.Position) {
 	}
 }
 
-// applyPosition applies the position of a dubious channel. The caller holds mu.
+// applyPosition applies the position of a unconfirmed channel. The caller holds mu.
 func (s *Session) applyPosition(c *channel, p entity.Position) {
 	s.hub.epochs.put(p.Ref, p.Epoch)
 	c.restorePosition(p.Head)
@@ -260,7 +261,7 @@ func (s *Session) advance(c *channel, r logRead, page entity.Page, taken int) {
 		for _, e := range page.Events[:taken] {
 			s.onUserEvent(e)
 		}
-	case taken > 0 && page.Events[taken-1].Revision != 0: // A Hole has no stamp.
+	case taken > 0 && page.Events[taken-1].Revision != 0: // A Hole has no revision.
 		s.tryCompact(c, page.Events[taken-1].Revision)
 	}
 }

@@ -16,7 +16,7 @@ type channel struct {
 	id   logID
 	pos  uint64 // the last seq that was queued, or that the client reports as received
 	head uint64 // the last seq that the session has found for the user
-	used uint32 // Session.clock when something was last sent; in the stage requested, when that stage began
+	used uint32 // Session.clock when something was last sent; in stageRequested, when that stage began
 
 	stage stage
 	// watched means that the client subscribed to the channel with its own command. Then
@@ -30,7 +30,7 @@ type channel struct {
 	needsRecheck bool
 }
 
-// A stage is the state of a channel. Before the stage known, events only move the head.
+// A stage is the state of a channel. Before stageKnown, events only move the head.
 type stage uint8
 
 const (

@@ -17,7 +17,8 @@ const (
 	coalesceShare = 8
 )
 
-// delayedFlushes has the sessions that have something to write, and have not told their connections.
+// delayedFlushes lists the sessions whose flush is postponed so that several events share one
+// write.
 type delayedFlushes struct {
 	mu       sync.Mutex // guards sessions
 	sessions []*Session

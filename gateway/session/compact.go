@@ -7,18 +7,18 @@ import (
 	"kith/gateway/wire"
 )
 
-// Most channels of a client are quiet: all of their events were sent to the client, and
+// Most channels of a client are compact: all of their events were sent to the client, and
 // their state is certain. A session stores only 8 bytes for each, so that an idle client
 // with 200 conversations needs little memory.
 
-// A compactChannel channel is stored as the id of its log, followed by as many of the lowest bits of
-// its position as fit. They are enough to recognize the next event. The session receives
-// every event that its user may see, so whatever these bits cannot count is hidden from them.
+// compactChannel is an up-to-date channel packed into 8 bytes: the log id, then the low bits of the
+// position. These bits suffice to recognize the next event: the session receives every event that
+// its user may see, so a larger gap contains only hidden events.
 type compactChannel uint64
 
 const (
 	// compactKindBits is the number of bits for the kind of a log. Channels of kinds with a
-	// larger number are never quiet.
+	// larger number are never compact.
 	compactKindBits = 3
 	idBits          = compactKindBits + entity.NumberBits
 	positionBits    = 64 - idBits
@@ -31,7 +31,7 @@ func newCompactChannel(id logID, pos uint64) compactChannel {
 
 func (cc compactChannel) id() logID { return logID(cc >> positionBits) }
 
-// fitsCompact reports whether a channel can be quiet.
+// fitsCompact reports whether a channel can be compact.
 func (id logID) fitsCompact() bool { return id>>idBits == 0 }
 
 // nearestPosition returns the position nearest to seq that has the given lowest bits.
@@ -40,10 +40,10 @@ func nearestPosition(bits, seq uint64) uint64 {
 }
 
 // truncated reports whether the channel only has the lowest bits of its position, because it
-// was quiet.
+// was compact.
 func (c *channel) truncated() bool { return c.stage == stageKnown && c.pos >= noPosition&^positionMask }
 
-// restorePosition completes a vague position. seq is a position near it that the log has reached.
+// restorePosition completes a truncated position. seq is a position near it that the log has reached.
 func (c *channel) restorePosition(seq uint64) {
 	if c.truncated() {
 		c.pos = nearestPosition(c.pos, seq)
@@ -51,7 +51,7 @@ func (c *channel) restorePosition(seq uint64) {
 	}
 }
 
-// restorePositionBefore completes a vague position with an event that is being published. That is always
+// restorePositionBefore completes a truncated position with an event that is being published. That is always
 // after it, and far after it if the user's side of the conversation was closed meanwhile.
 func (c *channel) restorePositionBefore(seq uint64) {
 	if c.truncated() {
@@ -59,7 +59,7 @@ func (c *channel) restorePositionBefore(seq uint64) {
 	}
 }
 
-// compactIndex returns the index of a log in s.quiet, or -1. The caller holds mu.
+// compactIndex returns the index of a log in s.compact, or -1. The caller holds mu.
 func (s *Session) compactIndex(ref entity.Ref) int {
 	id := idOf(ref)
 	for i := len(s.compact) - 1; i >= 0; i-- { // The most active ones are at the end.
@@ -70,7 +70,7 @@ func (s *Session) compactIndex(ref entity.Ref) int {
 	return -1
 }
 
-// deliverCompact queues an event of a quiet channel, and moves the channel to the end of s.quiet.
+// deliverCompact queues an event of a compact channel, and moves the channel to the end of s.compact.
 // It returns false if the event is not the next one or ends the channel, or if there is
 // no room. The caller holds mu.
 func (s *Session) deliverCompact(i int, e *entity.Event, f *wire.Frame) bool {
@@ -87,7 +87,7 @@ func (s *Session) deliverCompact(i int, e *entity.Event, f *wire.Frame) bool {
 	return true
 }
 
-// expandChannel turns a quiet channel into an ordinary one. Its position is vague. The caller
+// expandChannel turns a compact channel into an ordinary one. Its position is truncated. The caller
 // holds mu.
 func (s *Session) expandChannel(i int) *channel {
 	cc := s.compact[i]
@@ -97,8 +97,8 @@ func (s *Session) expandChannel(i int) *channel {
 	return c
 }
 
-// tryCompact turns a channel into a quiet one if possible: nothing is missing or uncertain, and
-// everything up to its position has been published. stamp is that of the commit with the
+// tryCompact turns a channel into a compact one if possible: nothing is missing or uncertain, and
+// everything up to its position has been published. revision is that of the commit with the
 // event at this position. The caller holds mu. c is invalid afterwards.
 func (s *Session) tryCompact(c *channel, stamp uint64) {
 	if c.id == 0 || !c.id.fitsCompact() || c.stage != stageKnown || c.watched || c.ending || c.needsRecheck || c.lags() || stamp > s.hub.backend.Published() {

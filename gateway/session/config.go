@@ -29,7 +29,7 @@ type Backend interface {
 	// latest of their conversations, and the logs in heard, which the device has received
 	// up to the given seq.
 	InitialPositions(viewer entity.Caller, gone func() bool, heard map[entity.Ref]uint64, done func(entity.InitialPositions))
-	// Published returns the stamp of the last commit whose events have all been published
+	// Published returns the revision of the last commit whose events have all been published
 	// to the hub.
 	Published() uint64
 	// Policy returns the policy of a tenant, or nil if there is no such tenant.

@@ -29,7 +29,7 @@ import (
 //	stand     the reply has the position of each channel; events that arrived
 //	          meanwhile have only moved heads, and are read like missed ones
 
-// A connectAttempt is a session that is connecting.
+// connectAttempt is the state of a connect command in progress.
 type connectAttempt struct {
 	*Session
 	command uint32 // the id of the connect command
@@ -119,9 +119,8 @@ func (s *Session) identify(caller entity.Caller, pol *policy.Policy, dialect wir
 	return s.state == connecting
 }
 
-// A clientInfo is the data about a client that it sends in connect.data. It is always
-// JSON, because SDKs keep it as long as the program runs. Unknown fields are ignored,
-// because they may be for newer servers.
+// clientInfo is the client's description of itself in connect.data. It is always JSON, because SDKs
+// keep it for the life of the program. Unknown fields are ignored for forward compatibility.
 type clientInfo struct {
 	Model   string `json:"model"`
 	OS      string `json:"os"`
@@ -357,7 +356,7 @@ func (a *connectAttempt) positionNew(p entity.Position) *protocol.SubscribeResul
 	return result
 }
 
-// positionOne calls place for a channel that the session may not have yet. The caller holds
+// positionOne calls setPosition for a channel that the session may not have yet. The caller holds
 // mu.
 func (a *connectAttempt) positionOne(p entity.Position, request *protocol.SubscribeRequest) *protocol.SubscribeResult {
 	if a.find(p.Ref) == nil {

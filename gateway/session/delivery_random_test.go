@@ -12,8 +12,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// A modelClient is a client that checks everything it receives, and reports what is
-// inconsistent.
+// modelClient is a client that checks every frame for consistency.
 type modelClient struct {
 	t       *testing.T
 	at      map[string]uint64 // the offset of each channel it has

@@ -22,7 +22,7 @@
 //
 // The reply to a connect command has the channels of the user's latest conversations, so
 // that the client can tell its positions after a disconnect. Most of these channels are
-// quiet: the client has all of their events, and the session stores only 8 bytes for each
+// compact: the client has all of their events, and the session stores only 8 bytes for each
 // (compact.go).
 //
 // An event goes to the sessions of the users whom it names. If a session does not have the
@@ -37,9 +37,9 @@
 // if it is for watchers, to those that have the channel. Its data contains the channel that
 // it comes from.
 //
-// Whoever has subscribed to the channel of a room is in it (rooms.go).
+// A user is in a room while subscribed to its channel (rooms.go).
 //
-// The channel of a person is no log. Its publications are the person's cards (cards.go).
+// A person's channel has no log. It publishes the person's profile card (cards.go).
 //
 // The queue has a budget. If it is half full, new signals are dropped. If it is full only
 // because the event loop has not written yet, new events are not queued, and are read from

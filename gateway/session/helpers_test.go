@@ -22,7 +22,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// A fixture is the environment of a Hub: logs in memory, a clock that the test advances,
+// fixture is the environment of a Hub: logs in memory, a clock that the test advances,
 // and work that is done when the test says so.
 type fixture struct {
 	t      testing.TB
@@ -150,7 +150,7 @@ func (fx *fixture) position(viewer entity.Caller, ref entity.Ref) entity.Positio
 	}
 }
 
-// Published returns the last stamp, because everything is published at once.
+// Published returns the last revision, because everything is published at once.
 func (fx *fixture) Published() uint64 { return fx.stamp }
 
 // InitialPositions uses the rows of the conversations instead of the user's own rows. The user
@@ -194,7 +194,7 @@ func (fx *fixture) welcome(viewer entity.Caller, heard map[entity.Ref]uint64) (a
 	return all
 }
 
-// last returns the stamp of the last event of a log.
+// last returns the revision of the last event of a log.
 func (fx *fixture) last(ref entity.Ref) uint64 {
 	if l := fx.logs[ref]; l != nil && len(l.events) > 0 {
 		return l.events[len(l.events)-1].Revision
@@ -387,7 +387,7 @@ func (fx *fixture) say(ref entity.Ref, text string) {
 	fx.emit(ref, "bob", &pb.MessageSent{Content: pb.TextContent(text)})
 }
 
-// A fakeConn is a connection whose other end is the test.
+// fakeConn is a connection whose other end is the test.
 type fakeConn struct {
 	fx       *fixture
 	protocol wire.Protocol

@@ -12,7 +12,7 @@ import (
 
 // Features can add kinds of entities that this package does not mention. Clients receive
 // their logs in the same way as those of conversations, even if the numbers of the entities
-// are the same. The number of the second kind is too large for its channels to be quiet.
+// are the same. The number of the second kind is too large for its channels to be compact.
 func TestChannel_AnyEntityKind(t *testing.T) {
 	for _, kind := range []pb.Kind{7, 9} {
 		more := entity.Feature{Name: "pages", Parts: []entity.Part{entity.Kind(kind, entity.KindRules{Channel: "x:"})}}
@@ -23,7 +23,7 @@ func TestChannel_AnyEntityKind(t *testing.T) {
 		fx := newFixture(t, func(c *Config) { c.Registry = registry })
 		c, page := fx.conversation(5, 1, "ann"), entity.Ref{Tenant: 1, Kind: kind, ID: 5}
 		fx.log(page).reach["ann"] = entity.FullScope.Intervals
-		for range 700 { // This is more than the bits of a quiet channel can count.
+		for range 700 { // This is more than the bits of a compact channel can count.
 			fx.say(page, "hi")
 		}
 

@@ -23,10 +23,9 @@ const (
 // fails, 100,000 users may go offline at once, and it does no harm to report them slowly.
 const maxPresenceCalls = 250
 
-// presenceReporter reports to users' entities whether they are online. It contains only users with
-// a pending report: a call is in progress, or its time has not come yet. So it never has
-// more users than have a session now or had one within PresenceDelay. A user has at most
-// one call in progress, so the last report is always the latest state.
+// presenceReporter reports online status to user entities. It holds only users with a scheduled or
+// in-flight report, so its size is bounded by the users who had a session within PresenceDelay.
+// Each user has at most one call in flight, which keeps reports in order.
 type presenceReporter struct {
 	method *entity.Method               // nil: no feature uses presence
 	online protoreflect.FieldDescriptor // the field of its request
@@ -36,7 +35,7 @@ type presenceReporter struct {
 	updates map[userKey]*presenceUpdate
 }
 
-// A presenceUpdate is a pending change of one user's presence.
+// presenceUpdate is a pending report of one user's online status.
 type presenceUpdate struct {
 	caller   entity.Caller
 	reported bool  // the last reported state; by default offline

@@ -10,7 +10,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// presences makes a world that records the reports to the kernel.
+// presences makes a fixture that records the reports to the kernel.
 func presences(t *testing.T, answer func() *entity.Error) (fx *fixture, told func() []string) {
 	fx = newFixture(t)
 	var all []string

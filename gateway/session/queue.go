@@ -24,7 +24,7 @@ const (
 	keptBufferBytes = 64 << 10
 )
 
-// A queue has the data that waits to be written to one connection: whole frames, in
+// queue has the data that waits to be written to one connection: whole frames, in
 // order. It has a buffer only while there is such data.
 type queue struct {
 	buf      *buffer

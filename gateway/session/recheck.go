@@ -6,7 +6,7 @@ import (
 )
 
 // Who may watch the comments on a post is decided by other entities: the tribe, the author and the reader. So no event
-// of that log ends the channel. Instead, whatever may have changed the answer makes the session doubt the channel: it
+// of that log ends the channel. Instead, whatever may have changed the answer makes the session recheck the channel: it
 // passes no signals until its position has been read again, and ends if there is none.
 
 // recheckEvery is the number of signals of a busy thread, one a second, after which a session checks its channel without
@@ -33,7 +33,7 @@ func (s *Session) recheckAll() {
 	s.recheckWatched()
 }
 
-// recheckWatched doubts all channels to which the client has subscribed. The caller holds mu.
+// recheckWatched rechecks all channels to which the client has subscribed. The caller holds mu.
 func (s *Session) recheckWatched() {
 	for i := range s.channels {
 		s.recheck(&s.channels[i])

@@ -9,7 +9,8 @@ import (
 
 // In a cluster, somebody is online or in a room if they are on any node. So each hub tells the others who comes and leaves.
 
-// remotePresence knows who is online on other nodes. Their guests in rooms are in the rooms themselves.
+// remotePresence tracks the users who are online on other nodes. Remote room occupants are tracked
+// by rooms.
 type remotePresence struct {
 	watcher  atomic.Pointer[func(entity.PresenceChange)] // nil: there are no other nodes
 	notifyMu sync.Mutex                                  // held from looking whether a user is here until the watcher knows it

@@ -28,7 +28,7 @@ type room struct {
 	joined, left uint32 // since the last round
 }
 
-// A occupant is a person in a room. They take one seat with all their sessions.
+// occupant is a user in a room. All sessions of the user share one seat.
 type occupant struct {
 	entity.Occupant
 	blocked  []uint64 // as in entity.RoomAccess
@@ -155,7 +155,7 @@ func (all *rooms) appendRecipients(to []*Session, ref entity.Ref, speaker uint64
 	return to
 }
 
-// recipients returns the sessions that get an event for watchers. It is used like watching.
+// recipients returns the sessions that get an event for watchers. It is used like subscribersOf.
 func (h *Hub) recipients(e *entity.Event) []*Session {
 	said, ok := e.Body.(*pb.RoomSaid)
 	if !ok {

@@ -14,7 +14,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// A state is a stage in the life of a session. It only increases.
+// state is a stage in the life of a session. It only increases.
 type state uint8
 
 const (
@@ -41,8 +41,8 @@ type Session struct {
 	mu      sync.Mutex
 	state   state
 	reading bool  // a read of logs is in progress
-	stale   bool  // a doubt has come during that read, so positions from it do not answer it
-	behind  bool  // a channel may lag, be fresh, ending or doubted
+	stale   bool  // a recheck was requested during that read, so positions from it do not answer it
+	behind  bool  // a channel may lag, be unannounced or ending, or need a recheck
 	page    uint8 // how many events the next read requests
 	dialect wire.Dialect
 	id      clientID
@@ -52,10 +52,10 @@ type Session struct {
 	out    queue
 
 	own      channel          // the user's own log
-	channels []channel        // other logs by id, without the quiet ones
-	compact  []compactChannel // the quiet ones; the most active last
+	channels []channel        // other logs by id, without the compact ones
+	compact  []compactChannel // the compact ones; the most active last
 	last     logID            // the log that was read last
-	ended    uint64           // the latest stamp of a position with which a channel ends
+	ended    uint64           // the latest revision of a position with which a channel ends
 	clock    uint32           // counts deliveries, to find the least recently active channel
 
 	waiting      []*protocol.Command // commands that arrived while connecting

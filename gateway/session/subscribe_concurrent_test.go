@@ -13,10 +13,10 @@ import (
 	"kith/actors/pb"
 )
 
-// A syncBackend backend answers at once, on the goroutine of the caller.
+// syncBackend is a Backend that answers on the caller's goroutine.
 type syncBackend struct {
 	*fixture
-	published atomic.Uint64 // the stamp of the last event that was completely published
+	published atomic.Uint64 // the revision of the last event that was completely published
 
 	mu sync.Mutex // guards the logs
 }

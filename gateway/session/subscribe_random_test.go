@@ -13,7 +13,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// A watchSimulation is many clients of a few users in conversations that grow and shrink.
+// watchSimulation drives many clients of a few users through conversations that grow and shrink.
 type watchSimulation struct {
 	*fixture
 	t     *testing.T
@@ -24,7 +24,7 @@ type watchSimulation struct {
 	tells []func() // pending events of users' own logs
 }
 
-// A watcher is a follower that also watches, and its connection.
+// watcher is a modelClient with explicit subscriptions, and its connection.
 type watcher struct {
 	*modelClient
 	user   string

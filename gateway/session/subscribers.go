@@ -6,11 +6,9 @@ import (
 	"kith/actors/entity"
 )
 
-// subscriberIndex is the index from conversations to the sessions that have their channel. It is
-// needed for events that go to watchers, and contains only conversations that had such an
-// event. When a conversation is added, all sessions are searched once. From then on, each
-// session reports when it adds or removes the channel. Nearly all conversations are small,
-// and they cost nothing.
+// subscriberIndex maps a conversation to the sessions that have its channel. A conversation is
+// indexed on its first event for watchers, by one scan of all sessions; after that, sessions update
+// the index themselves. Small conversations have no such events and cost nothing.
 type subscriberIndex [subscriberShards]subscriberShard
 
 const (
@@ -21,7 +19,7 @@ const (
 	maxIndexedChannels = 1024
 )
 
-// A subscriberShard is a part of the index.
+// subscriberShard is one lock stripe of a subscriberIndex.
 type subscriberShard struct {
 	mu sync.RWMutex // guards the fields below
 	of map[entity.Ref]map[*Session]struct{}
@@ -100,7 +98,7 @@ func (x *subscriberIndex) appendAll(to []*Session, ref entity.Ref) []*Session {
 // calls it. That goroutine clears the slice afterwards.
 func (h *Hub) subscribersOf(ref entity.Ref) []*Session {
 	if !h.subscribers.ensure(ref) {
-		// From now on, a session that adds the channel is added to the index by hold.
+		// From now on, a session that adds the channel is added to the index by subscriberIndex.add.
 		h.metrics.searches.Inc()
 		h.buildIndex(ref)
 	}

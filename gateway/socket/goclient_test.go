@@ -14,7 +14,7 @@ import (
 	"kith/gateway/session"
 )
 
-// An goClient is Kith's own client with the events that it has received.
+// goClient is a client of package client, with the events that it has received.
 type goClient struct {
 	*client.Client
 	heard chan string // "c:5 #3 hello", "signal 99 of c:5", "gap c:5", "over 3001", in order

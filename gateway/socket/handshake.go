@@ -10,7 +10,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// A handshake is a TLS handshake. It runs on its own goroutine, because it needs much CPU
+// handshake is a TLS handshake. It runs on its own goroutine, because it needs much CPU
 // time and crypto/tls cannot resume a handshake that had to wait for data. It starts when
 // the client's first message is complete, so silent connections cost nothing. The number
 // of handshakes that compute at the same time is limited, to leave CPU time for connected
@@ -139,7 +139,7 @@ func (h *handshake) perform(t *tls.Conn) (err error) {
 	return t.Handshake()
 }
 
-// wakeLoop makes the loop call shaken.
+// wakeLoop makes the loop call advanceHandshake.
 func (h *handshake) wakeLoop() {
 	h.conn.Dirty()
 	h.conn.loop.wake()

@@ -28,7 +28,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// A fixture is a server on loopback and a backend in memory.
+// fixture is a server on loopback and a backend in memory.
 type fixture struct {
 	t       testing.TB
 	hub     *session.Hub
@@ -176,7 +176,7 @@ func (fx *fixture) InitialPositions(viewer entity.Caller, _ func() bool, _ map[e
 	fx.Positions(viewer, nil, refs, func(all []entity.Position) { done(entity.InitialPositions{Positions: all}) })
 }
 
-// Published returns the stamp of all events here, so that they count as published.
+// Published returns the revision of all events here, so that they count as published.
 func (fx *fixture) Published() uint64 { return 0 }
 
 func (fx *fixture) Replay(_ entity.Caller, _ func() bool, ref entity.Ref, after uint64, limit int, done func(entity.Page)) {
@@ -253,7 +253,7 @@ func (fx *fixture) count(name string) (sum float64) {
 	return sum
 }
 
-// A rawClient is a client that can break every rule.
+// rawClient is a byte-level client that can violate the protocol.
 type rawClient struct {
 	t testing.TB
 	net.Conn

@@ -70,7 +70,7 @@ func (g *httpConn) Close() error {
 	return g.PrefixConn.Close()
 }
 
-// A httpHandoff is a connection that is being moved from its loop to the HTTP server.
+// httpHandoff is a connection in transit from its event loop to the HTTP server.
 type httpHandoff struct {
 	fd         int
 	protocols  Protocols
@@ -84,7 +84,7 @@ type httpHandoff struct {
 // httpListener is the net.Listener of the HTTP server.
 type httpListener struct {
 	backlog chan httpHandoff
-	waiting *ratelimit.Addresses // counts the connections in coming by address
+	waiting *ratelimit.Addresses // counts the connections in backlog by address
 	ended   chan struct{}
 	end     sync.Once
 	server  *Server
@@ -235,7 +235,7 @@ func (g *httpConn) Upgrade(request []byte) error {
 	}
 }
 
-// A upgradeHandoff is an HTTP connection that becomes a WebSocket.
+// upgradeHandoff is an HTTP connection that returns to an event loop to become a WebSocket.
 type upgradeHandoff struct {
 	*httpConn
 	request []byte

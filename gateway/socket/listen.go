@@ -11,10 +11,9 @@ import (
 	gnetsocket "github.com/panjf2000/gnet/v2/pkg/socket"
 )
 
-// A portReservation is an address that is reserved before the event loops listen on it. Each loop
-// has its own listener there (SO_REUSEPORT). gnet alone would not choose one free port
-// for all loops, and would not notice another server on the same port, for example one
-// that was started twice.
+// portReservation holds an address until the event loops listen on it, each with its own
+// SO_REUSEPORT socket. Without it, gnet would pick a different free port for each loop, and would
+// not notice another server on the same port.
 type portReservation struct {
 	fd   int // bound, but never listens
 	addr *net.TCPAddr
@@ -90,7 +89,7 @@ func boundAddr(fd int) (*net.TCPAddr, error) {
 	return nil, fmt.Errorf("a listener has the unknown address %v", name)
 }
 
-// Protocols is the set of protocols at an address.
+// Protocols is the set of protocols that a listener accepts.
 type Protocols uint8
 
 // One address can have both WebSockets and HTTP: WebSocket|HTTP.

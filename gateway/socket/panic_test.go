@@ -15,7 +15,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// A panicTrigger panics once: at the n-th call of burn after it was lit.
+// panicTrigger panics once, on the nth call of hit after it is armed.
 type panicTrigger struct{ left atomic.Int32 }
 
 type injectedPanic struct{}
@@ -36,7 +36,7 @@ func (fx *fixture) withRecover(turn func()) {
 	turn()
 }
 
-// These counters and gauges burn a fuse whenever they count.
+// These counters and gauges hit a trigger whenever they count.
 type (
 	panicCounter struct {
 		prometheus.Counter
@@ -53,8 +53,8 @@ func (b panicCounter) Add(n float64) { b.fuse.hit(); b.Counter.Add(n) }
 func (b panicGauge) Inc()            { b.fuse.hit(); b.Gauge.Inc() }
 func (b panicGauge) Dec()            { b.fuse.hit(); b.Gauge.Dec() }
 
-// injectPanics puts a fuse into each counter of a struct, and returns the fuses by name. The
-// gateway counts everything that it does, so the fuses are everywhere.
+// injectPanics puts a trigger into each counter of a struct, and returns the triggers by name. The
+// gateway counts everything that it does, so the triggers are everywhere.
 func injectPanics(name string, metrics reflect.Value, fuses map[string]*panicTrigger) {
 	for i := range metrics.NumField() {
 		f := metrics.Field(i)
@@ -155,7 +155,7 @@ func TestPanic_ClosesOneConnection(t *testing.T) {
 		}
 	}
 	if went < len(fuses)/2 {
-		t.Errorf("only %d of %d fuses caused a panic", went, len(fuses))
+		t.Errorf("only %d of %d triggers caused a panic", went, len(fuses))
 	}
 	for _, r := range standing {
 		_ = r.Close()

@@ -19,7 +19,7 @@ import (
 	"kith/actors/pb"
 )
 
-// An sdkClient is an unmodified Centrifuge client whose connection the test can cut.
+// sdkClient is an unmodified Centrifuge client whose connection the test can cut.
 type sdkClient struct {
 	*centrifuge.Client
 	heard        chan string // "c:5 #3", "+c:5 @2", "-c:5", in order

@@ -19,7 +19,7 @@ import (
 	"kith/gateway/session"
 )
 
-// A Server listens for clients and connects them with their sessions.
+// Server listens for clients and connects them with their sessions.
 type Server struct {
 	gnet.BuiltinEventEngine
 	cfg     Config
@@ -36,7 +36,7 @@ type Server struct {
 	draining atomic.Bool // no new connections
 
 	protocols      map[netip.AddrPort]Protocols // by listener; does not change after the first connection
-	handshakeSlots chan struct{}                // see handshake.turns
+	handshakeSlots chan struct{}                // see handshake.cpuSlots
 	httpListener   *httpListener
 
 	loops   atomic.Pointer[[]*loop] // copied on write

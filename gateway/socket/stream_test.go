@@ -425,7 +425,7 @@ func TestListen_NormalizesAddresses(t *testing.T) {
 		}
 		var head [12]byte
 		if _, err := io.ReadFull(ws, head[:]); err != nil || string(head[:]) != "HTTP/1.1 405" {
-			t.Errorf("the other door of %s answers with %q, %v", listen, head, err)
+			t.Errorf("the other listener of %s answers with %q, %v", listen, head, err)
 		}
 		_ = ws.Close() // It was refused.
 	}

@@ -8,7 +8,7 @@ import (
 	"kith/gateway/wire"
 )
 
-// A tlsState is the TLS state of a connection.
+// tlsState is the TLS state of a connection.
 type tlsState struct {
 	*tlsloop.Conn
 	partial []byte // decrypted bytes of an incomplete message

@@ -112,7 +112,7 @@ func (f *fieldReader) data() []byte {
 }
 
 // text reads a string. Invalid UTF-8 becomes U+FFFD, for the reason given at
-// scanner.halves.
+// scanner.loneSurrogates.
 func (f *fieldReader) text() string {
 	f.is(protowire.BytesType)
 	return strings.ToValidUTF8(string(f.value), "\uFFFD")

@@ -56,7 +56,7 @@ type Frame struct {
 	failed  bool
 }
 
-// cachedFrame is a WebSocket frame. Its buffer is reused for the next event.
+// cachedFrame is an encoded WebSocket frame. Its buffer is reused for the next event.
 type cachedFrame struct {
 	b    []byte
 	head int // the size of its header

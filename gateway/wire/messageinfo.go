@@ -13,8 +13,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A messageInfo describes a message type for reading and writing it as JSON. It is made once
-// for each type.
+// messageInfo is the precomputed metadata for encoding and decoding one message type.
 type messageInfo struct {
 	name       string
 	fields     []*fieldInfo          // in the order of their declaration
@@ -25,7 +24,7 @@ type messageInfo struct {
 	content    bool                  // this is pb.Content, to which newer clients may add types and fields
 }
 
-// fieldInfo is a field of a message.
+// fieldInfo is the precomputed metadata of one field.
 type fieldInfo struct {
 	desc          protoreflect.FieldDescriptor
 	number        protoreflect.FieldNumber
@@ -46,7 +45,7 @@ type fieldInfo struct {
 // maxFields bounds the fields of a message, so that a set of them fits into a uint64.
 const maxFields = 64
 
-// messageInfos is shared by all goroutines. A plan never changes once it is stored.
+// messageInfos is shared by all goroutines. A messageInfo never changes once it is stored.
 var messageInfos sync.Map // protoreflect.MessageDescriptor → *plan
 
 func messageInfoOf(d protoreflect.MessageDescriptor) (*messageInfo, error) {
@@ -64,8 +63,7 @@ func messageInfoOf(d protoreflect.MessageDescriptor) (*messageInfo, error) {
 	return mi, nil
 }
 
-// infoBuilder has the plans that are being made. It is needed because message types may contain
-// each other.
+// infoBuilder holds the messageInfos under construction, so that recursive types terminate.
 type infoBuilder map[protoreflect.MessageDescriptor]*messageInfo
 
 func (made infoBuilder) message(d protoreflect.MessageDescriptor) (*messageInfo, error) {

@@ -54,14 +54,14 @@ func wellFormed(b []byte, m proto.Message) bool {
 	return wellFormedWithin(b, m, &scanStats{budget: math.MaxInt})
 }
 
-// A scanStats is what a look at the bytes of a message finds.
+// scanStats accumulates memory use and unknown fields while a protobuf message is validated.
 type scanStats struct {
 	budget  int  // for the memory that the message takes in addition to its own bytes; negative: it was too small
 	unknown int  // fields
 	stray   bool // one of those is outside of a Content
 }
 
-// wellFormedWithin is sound with a memory budget.
+// wellFormedWithin is wellFormed with a memory budget.
 func wellFormedWithin(b []byte, m proto.Message, t *scanStats) bool {
 	mi, err := messageInfoOf(m.ProtoReflect().Descriptor())
 	return err == nil && mi.wellFormed(b, MaxDepth, t)
@@ -116,7 +116,7 @@ func (mi *messageInfo) fieldByNumber(n protowire.Number) *fieldInfo {
 	return nil
 }
 
-// wellFormed reports whether the value of a length-delimited field is sound. An unknown field
+// wellFormed reports whether the value of a length-delimited field is well formed. An unknown field
 // (nil) is always sound, because it is stored without being read.
 func (f *fieldInfo) wellFormed(value []byte, depth int, t *scanStats) bool {
 	switch {

@@ -60,7 +60,7 @@ func tooManyCommands() *Error { return tooLarge("a message may have at most %d c
 func malformed(sentence string) *Error { return &Error{Code: badCommand, Msg: sentence} }
 
 // Commands yields the commands of one message in order and stops at the first *Error.
-// A command and its Rpc are valid only until the next one, and as long as the message: see Keep.
+// A command and its Rpc are valid only until the next one, and as long as the message: see CloneCommand.
 func (p Protocol) Commands(message []byte) iter.Seq2[*protocol.Command, error] {
 	return func(yield func(*protocol.Command, error) bool) {
 		if len(message) == 0 {
@@ -91,7 +91,8 @@ func (p Protocol) Commands(message []byte) iter.Seq2[*protocol.Command, error] {
 	}
 }
 
-// A commandBuffer is the memory of the command that is being handled. It saves a sixth of the garbage of a message.
+// commandBuffer is pooled storage for the command being handled. It saves a sixth of a message's
+// garbage.
 type commandBuffer struct {
 	command protocol.Command
 	rpc     protocol.RPCRequest

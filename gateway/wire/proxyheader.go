@@ -17,7 +17,7 @@ import (
 
 const (
 	proxyHeaderPrefix = 16 // bytes; the last two are the length of the rest
-	// maxProxyHeaderBytes bounds a preamble. 4 KiB: some proxies include the client's
+	// maxProxyHeaderBytes bounds a PROXY protocol header. 4 KiB: some proxies include the client's
 	// certificate, which may have 2 KiB.
 	maxProxyHeaderBytes = 4 << 10
 )

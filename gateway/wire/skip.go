@@ -15,8 +15,8 @@ const MaxSkippedBytes = 1 << 20
 // maxSkippedFrames bounds the frames of such a message. Otherwise 170,000 empty ones would cost as little as one request.
 const maxSkippedFrames = 4096
 
-// An OversizeError is the error for a message that was too large and was skipped. The connection
-// stays open. The caller must refuse only the commands of that message.
+// OversizeError reports a message that was skipped because of its size. The connection stays open,
+// and the caller must refuse the commands in IDs.
 type OversizeError struct {
 	IDs   []uint32 // of its commands, in order; there is at least one
 	Limit int      // maximum number of bytes of a message
@@ -26,8 +26,8 @@ func (o *OversizeError) Error() string {
 	return fmt.Sprintf("a request may have at most %d KiB; split it into smaller requests", o.Limit>>10)
 }
 
-// A skipper skips a message that is too large. It keeps only the ids of the message's
-// commands, so that they can be refused.
+// skipper discards an oversize message. It keeps only the command ids, so that each command can be
+// refused.
 type skipper struct {
 	ids    idScanner
 	size   int // bytes of the message so far, and of its frames' headers
@@ -38,7 +38,7 @@ type skipper struct {
 	last   bool   // that frame ends the message
 }
 
-// A idScanner finds the ids of commands in a message that arrives in parts.
+// idScanner extracts command ids from a message that arrives in chunks.
 type idScanner interface {
 	read(b []byte)
 	// found returns the ids once the whole message was read. It returns none if the
@@ -70,7 +70,7 @@ func (s *skipper) skip(b []byte) (n int) {
 	return n
 }
 
-// end returns the error for the skipped message: an *Oversize, or an *Error if its
+// end returns the error for the skipped message: an *OversizeError, or an *Error if its
 // commands cannot be refused one by one.
 func (s *skipper) end(limit int) error {
 	ids := s.ids.found()
@@ -188,7 +188,7 @@ type protobufIDScanner struct {
 	broken bool
 }
 
-// A varintRole is the meaning of the next varint.
+// varintRole is the meaning of the next varint.
 type varintRole uint8
 
 const (

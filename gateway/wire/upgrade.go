@@ -35,7 +35,7 @@ type Upgrade struct {
 	Host   string
 	Origin string // empty if the client is not a browser
 	// ForwardedFor is the header X-Forwarded-For. Any client can send it, so pass it to
-	// limit.Proxies.Client.
+	// ratelimit.Proxies.Client.
 	ForwardedFor string
 
 	// Protocol is the protocol that the client requested with a subprotocol, or else with
@@ -162,8 +162,7 @@ func (u *Upgrade) parseTarget(line string) *UpgradeError {
 	return nil
 }
 
-// upgradeHeaders has the headers of a request that are needed for the upgrade. Those of type
-// once must not be repeated.
+// upgradeHeaders holds the request headers that the WebSocket handshake needs.
 type upgradeHeaders struct {
 	host, key, version, origin singleHeader
 	length, encoding           singleHeader

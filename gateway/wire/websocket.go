@@ -48,7 +48,7 @@ func (op Opcode) Control() bool { return op&0x8 != 0 }
 // that were passed to Decoder.Next.
 type Message struct {
 	Op   Opcode // never Continuation, except in the zero Message
-	Data []byte // use Closing to read that of a Close message
+	Data []byte // use CloseStatus to read that of a Close message
 }
 
 // CloseStatus returns the code and the reason of a Close message. The code is 0 if the peer
@@ -65,7 +65,7 @@ func (m Message) CloseStatus() (code uint16, reason string) {
 // fragments so far, which are within the limit given to Next.
 type Decoder struct{ partial *partialMessage }
 
-// partialMessage is a message of which a part has arrived.
+// partialMessage is a message whose last fragment has not arrived.
 type partialMessage struct {
 	op        Opcode
 	fragments int
@@ -90,7 +90,7 @@ func (m *partialMessage) size() int {
 // even then, because fragments are consumed as they arrive.
 //
 // Payloads are unmasked in place. limit is the maximum size of a message in bytes. A larger
-// message, up to most bytes, is skipped: at its end Next returns an *Oversize, and can then
+// message, up to most bytes, is skipped: at its end Next returns an *OversizeError, and can then
 // be called again. A message above most is refused as soon as the header of a frame shows
 // its size. After any other error the connection must be closed.
 func (d *Decoder) Next(b []byte, limit, most int) (m Message, n int, err error) {
@@ -170,7 +170,7 @@ func (d *Decoder) startSkipping(h header, size int) {
 }
 
 // skip skips the part of a frame that has arrived. At the end of the message it returns the
-// error from skim.end.
+// error from skipper.end.
 func (d *Decoder) skip(b []byte, limit int) (n int, err error) {
 	s := d.partial.skipper
 	n = s.skip(b)

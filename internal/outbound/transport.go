@@ -1,8 +1,8 @@
-// Package outbound has the rules for every request that the server makes to another one: which addresses it may dial, how
-// long it waits, how a request to a webhook is signed, and what may be said about a failure.
+// Package outbound has the rules for HTTP requests to other servers: allowed addresses, timeouts,
+// webhook signatures, and errors that are safe to log.
 //
-// A URL is often chosen by somebody who is not the operator. So addresses are checked when they are dialled, after the
-// name was resolved, and redirects and proxies are not used.
+// Tenants and users choose many of the URLs. To prevent server-side request forgery, addresses are
+// checked at dial time, after name resolution, and neither redirects nor proxies are used.
 package outbound
 
 import (

@@ -1,5 +1,6 @@
-// Package workgroup runs the goroutines of a follower: none begins after Stop, Stop waits for all, and a panic in one does
-// not end the server. A follower's events are stored, so such a panic would come again at every start.
+// Package workgroup manages the goroutines of a background service. Stop waits for all of them and
+// prevents new ones. Panics are logged and recovered: a journal consumer's events are durable, so
+// a fatal panic would recur after every restart.
 package workgroup
 
 import (
@@ -15,19 +16,19 @@ import (
 // ErrPanicked is what Try returns after a panic.
 var ErrPanicked = errors.New("it has panicked; the log says where")
 
-// A Group is the goroutines of one follower.
+// Group manages the goroutines of one background service.
 type Group struct {
 	log   *slog.Logger
-	ready chan struct{} // closed by Serve
+	ready chan struct{} // closed by MarkReady
 
 	ctx, graceCtx       context.Context
 	cancel, cancelGrace context.CancelFunc
 
-	mu      sync.Mutex // held to call stop, and to begin a goroutine
+	mu      sync.Mutex // held to call cancel, and to begin a goroutine
 	running sync.WaitGroup
 }
 
-// New returns a Crew without goroutines.
+// New returns a Group without goroutines.
 func New(log *slog.Logger) *Group {
 	g := &Group{log: log, ready: make(chan struct{})}
 	g.graceCtx, g.cancelGrace = context.WithCancel(context.Background())
@@ -35,16 +36,17 @@ func New(log *slog.Logger) *Group {
 	return g
 }
 
-// Context ends with Stop.
+// Context returns a context that is canceled when Stop is called.
 func (g *Group) Context() context.Context { return g.ctx }
 
-// GraceContext ends when the grace of Stop is over. It is for work that should not be cut off at once.
+// GraceContext returns a context that is canceled when the grace period of Stop ends.
 func (g *Group) GraceContext() context.Context { return g.graceCtx }
 
-// MarkReady ends the wait of Served. Call it once.
+// MarkReady unblocks WaitReady. Call it once.
 func (g *Group) MarkReady() { close(g.ready) }
 
-// WaitReady waits for Serve, because the host has events for its followers before they know the host. It returns false after Stop.
+// WaitReady blocks until MarkReady, and returns false after Stop. Consumers need it because the
+// host delivers events before they have a reference to the host.
 func (g *Group) WaitReady() bool {
 	select {
 	case <-g.ctx.Done():
@@ -77,12 +79,12 @@ func (g *Group) Try(work func() error) (err error) {
 // recoverPanic logs only the type of a panic, because its value may have what somebody has written.
 func (g *Group) recoverPanic(err *error) {
 	if p := recover(); p != nil {
-		g.log.Error("a follower panicked", "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
+		g.log.Error("a consumer panicked", "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
 		*err = ErrPanicked
 	}
 }
 
-// Stop ends Working at once, and Finishing after a grace or with ctx. It returns when all goroutines have ended.
+// Stop ends Context at once, and GraceContext after a grace or with ctx. It returns when all goroutines have ended.
 func (g *Group) Stop(ctx context.Context, grace time.Duration) {
 	g.mu.Lock()
 	g.cancel()

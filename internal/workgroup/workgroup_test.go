@@ -19,7 +19,7 @@ func TestGroup_LogsPanicWithoutValue(t *testing.T) {
 	}
 	g.Go(func() { panic("a secret") })
 	g.Stop(t.Context(), 0)
-	if got := log.String(); strings.Count(got, "a follower panicked") != 2 || strings.Contains(got, "secret") {
+	if got := log.String(); strings.Count(got, "a consumer panicked") != 2 || strings.Contains(got, "secret") {
 		t.Errorf("the log has %s", got)
 	}
 }

@@ -1,6 +1,7 @@
-// Package phone is what an app does to meet other phones over Bluetooth: it greets them, sees them again five minutes
-// later, and keeps the word for Encounters.Report. It remembers where that was, and meets nobody at a private place.
-// The radio is an interface, so that phones can be simulated.
+// Package phone is the reference client for Bluetooth encounters. Two phones exchange keys and, if
+// they are still in range five minutes later, keep a shared token for Encounters.Report. A phone
+// remembers the area of each encounter, and stays silent at private places. [Radio] is an
+// interface, so that phones can be simulated.
 package phone
 
 import (
@@ -46,7 +47,7 @@ type Sighting struct {
 	At      time.Time
 }
 
-// A Phone is the side of an app that meets other phones. One connection serves both: one Sees, the other Answers.
+// A Phone is the side of an app that meets other phones. One connection serves both: one calls Discover, the other Answer.
 // The zero value has met nobody. It must not be used concurrently.
 type Phone struct {
 	// Private has the places at which it neither greets nor answers. That counts from its first fix there to its first one

@@ -17,7 +17,7 @@ func (c *Conn) Close() error {
 	return c.Conn.Close()
 }
 
-// transport is the replaceable connection that a tls.Conn reads from and writes to.
+// transport is the replaceable connection beneath a tls.Conn.
 type transport struct {
 	net.Conn
 	closing atomic.Bool // from now on, Write does not block

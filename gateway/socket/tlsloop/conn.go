@@ -77,8 +77,7 @@ func (c *Conn) Unread() []byte {
 	return early
 }
 
-// PrefixConn is a connection from which some bytes were already read. Read returns them
-// first.
+// PrefixConn is a connection whose Read returns Prefix before it reads from Conn.
 type PrefixConn struct {
 	net.Conn
 	Prefix []byte // what to return first

@@ -30,7 +30,7 @@ func (c *Conn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Read shortens what crypto/tls reads ahead, so that it fails only if more than the ration is needed.
+// Read shortens what crypto/tls reads ahead, so that it fails only if more than the read budget is needed.
 func (tr *transport) Read(b []byte) (int, error) {
 	if !tr.limited {
 		return tr.Conn.Read(b)

@@ -28,7 +28,7 @@ const (
 // need not exist.
 type ObjectLister func(yield func(name string, bytes int64) error) error
 
-// CheckResult is the result of a check.
+// CheckResult is the result of comparing the object store with the rows.
 type CheckResult struct {
 	Objects int64 `json:"objects"` // in the store
 	Bytes   int64 `json:"bytes"`
@@ -54,7 +54,7 @@ func (f *Finding) add(name string, bytes int64) {
 	}
 }
 
-// A witness says where a check has seen an object. Each is a letter in a pile.
+// A witness says where a check has seen an object. Each is one byte in a partition.
 const (
 	namedBefore = 'b'
 	namedAfter  = 'a'
@@ -62,7 +62,7 @@ const (
 	listedYoung = 'y'
 )
 
-// A objectState is all that a check knows of an object.
+// objectState is an object's state according to the rows and the store.
 type objectState struct {
 	before, after int64 // its size by the rows; 0: they do not need it
 	size          int64 // in the store
@@ -143,7 +143,8 @@ func (s *Service) classify(seen map[string]objectState, done *CheckResult, delet
 	return nil
 }
 
-// A partitioner deals sightings into piles on the disk, so that all of one object are in the same.
+// partitioner spills object records to temporary files. All records of an object go to the same
+// file.
 type partitioner struct {
 	files   []*os.File
 	writers []*bufio.Writer
@@ -171,7 +172,7 @@ func (p *partitioner) add(ctx context.Context, witness byte, name string, bytes 
 	return err
 }
 
-// read reads a pile.
+// read reads a partition.
 func (p *partitioner) read(pile int) (map[string]objectState, error) {
 	err := p.writers[pile].Flush()
 	if err == nil {

@@ -18,7 +18,7 @@ type Config struct {
 	// and one of http.max_conns, of which they never take more than half. With S3 there are at most 256.
 	// Visitors of public pages get a quarter of them at most.
 	MaxTransfers int `toml:"max_transfers"`
-	// MemoryBytes bounds what making thumbnails and cleaning films take together; small ones can have a sixth more. A picture that needs more is
+	// MemoryBytes bounds what making thumbnails and cleaning videos take together; small ones can have a sixth more. An image that needs more is
 	// refused: a photo takes about 6 bytes a pixel. Until Go has collected what they leave behind, the process
 	// can have two or three times as much. Default 512 MiB, or a quarter of the memory if that is less.
 	MemoryBytes int64 `toml:"memory_bytes"`
@@ -29,7 +29,7 @@ func DefaultConfig() Config { return Config{MaxTransfers: 512, MemoryBytes: medi
 
 const (
 	maxTransfersLimit = 100_000
-	// MinMemoryBytes is enough for a picture of two million pixels.
+	// MinMemoryBytes is enough for an image of two million pixels.
 	MinMemoryBytes = 32 << 20
 )
 
@@ -53,7 +53,7 @@ type Scanner struct {
 	Secret string `toml:"secret"`
 }
 
-// webhook trusts the address, because only the operator can set it, and a scanner is usually next door.
+// webhook trusts the address, because only the operator can set it, and a scanner is usually on the local network.
 func (sc Scanner) webhook() outbound.Webhook {
 	return outbound.Webhook{URL: sc.URL, Secret: sc.Secret, InsecureHTTP: true, InsecurePrivateAddresses: true}
 }

@@ -9,22 +9,22 @@ import (
 	"kith/storage/keyfile"
 )
 
-// The names of the followers that delete.
+// The names of the consumers that delete.
 const (
 	DeletionsConsumer = "files"
 	UploadsConsumer   = "uploads" // Apart, so that it does not wait for S3.
 )
 
-// maxDeletions bounds the deletions of each kind at one time. 16: one for each shelf.
+// maxDeletions bounds the deletions of each kind at one time. 16: one for each blob index.
 const maxDeletions = 16
 
-// A Consumer handles one kind of event. It implements host.Consumer.
+// Consumer is a journal consumer for one type of file event. It implements host.Consumer.
 type Consumer struct {
 	service *Service
 	handle  func(entity.JournalEntry) error
 }
 
-// Consumers returns the followers of the feature files, by name.
+// Consumers returns the consumers of the feature files, by name.
 func (s *Service) Consumers() map[string]*Consumer {
 	return map[string]*Consumer{
 		DeletionsConsumer: {s, limitConcurrency(s.DeleteDiscarded)},
@@ -74,7 +74,7 @@ func (s *Service) discarded(e entity.JournalEntry) (name string, err error) {
 	return Name(e.Ref.Tenant, found.Object), nil
 }
 
-// DeleteDiscarded deletes the object of an ObjectDiscarded, and then lets its shelf forget it.
+// DeleteDiscarded deletes the object of an ObjectDiscarded, and then lets its blob index forget it.
 func (s *Service) DeleteDiscarded(e entity.JournalEntry) error {
 	name, err := s.discarded(e)
 	if name == "" {

@@ -19,10 +19,10 @@ const recheckInterval = 500 * time.Millisecond
 // ErrLost says that the store works, and does not have all bytes of a file.
 var ErrLost = entity.Errorf(entity.Damaged, "the server has lost this file; ask for it to be sent again")
 
-// A Size selects a picture or one of its thumbnails.
+// A Size selects an image or one of its thumbnails.
 type Size uint8
 
-// If a picture is too small to have a thumbnail, the next larger size takes its place.
+// If an image is too small to have a thumbnail, the next larger size takes its place.
 const (
 	Original Size = iota
 	Medium        // fits into 1280 pixels

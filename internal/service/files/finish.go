@@ -14,7 +14,7 @@ import (
 	"kith/internal/media"
 )
 
-// cleanSuffix ends the name of a picture without its metadata, beside its upload.
+// cleanSuffix ends the name of an image without its metadata, beside its upload.
 const cleanSuffix = ".clean"
 
 // finish makes a file of an upload that has all its bytes.

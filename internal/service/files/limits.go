@@ -37,7 +37,7 @@ const (
 	lockWait = 5 * time.Second
 )
 
-// Descriptors returns how many files a Depot has open at most: each transfer its upload, and what is made of it.
+// Descriptors returns how many files a Service has open at most: each transfer its upload, and what is made of it.
 func Descriptors(transfers int) int { return 2*transfers + 3*maxDeletions + partitions }
 
 var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
@@ -54,7 +54,7 @@ type transfers struct {
 	of       map[ratelimit.User]*userTransfers
 }
 
-// A userTransfers is somebody who has transfers.
+// userTransfers tracks one user's transfers in progress.
 type userTransfers struct {
 	transfers int
 	linked    map[string]int // those that go to whoever has a link, by file
@@ -62,7 +62,7 @@ type userTransfers struct {
 	cleaning chan struct{}
 }
 
-// acquireCleaner waits until no other file of the sharer is being cleaned. The turn lasts until end is called.
+// acquireCleaner waits until no other file of the user is being cleaned. The turn lasts until end is called.
 func (ut *userTransfers) acquireCleaner(ctx context.Context) (end func(), err error) {
 	select {
 	case ut.cleaning <- struct{}{}:
@@ -77,7 +77,7 @@ func (ut *userTransfers) acquireCleaner(ctx context.Context) (end func(), err er
 // delayUnit is what a token of delayRate stands for. Less is not counted.
 const delayUnit = 10 * time.Millisecond
 
-// delayRate is for how long one person's pictures and films may hold up those of others: six seconds, and then a twentieth of the time.
+// delayRate is for how long one person's images and videos may hold up those of others: six seconds, and then a twentieth of the time.
 var delayRate = ratelimit.Rate{Each: 20 * delayUnit, Burst: int(6 * time.Second / delayUnit)}
 
 // chargeDelay counts such time, and reports whether the person has any left.

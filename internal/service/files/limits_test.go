@@ -112,9 +112,9 @@ func TestCleaner_ThrottlesUserWhoDelaysOthers(t *testing.T) {
 
 func TestCleaner_ChargesVideoTimeToOwner(t *testing.T) {
 	u := uploadOf(t, newService(t, 100), 1)
-	path := filepath.Join(t.TempDir(), "film")
-	film := "\x00\x00\x00\x10ftypisom\x00\x00\x00\x00" + strings.Repeat("\x00\x00\x00\x08free", 1<<20)
-	err := os.WriteFile(path, []byte(film), 0o600)
+	path := filepath.Join(t.TempDir(), "video")
+	video := "\x00\x00\x00\x10ftypisom\x00\x00\x00\x00" + strings.Repeat("\x00\x00\x00\x08free", 1<<20)
+	err := os.WriteFile(path, []byte(video), 0o600)
 	if err == nil {
 		u.file, err = os.OpenFile(path, os.O_RDWR, 0)
 	}
@@ -128,5 +128,5 @@ func TestCleaner_ChargesVideoTimeToOwner(t *testing.T) {
 			return
 		}
 	}
-	t.Error("a hundred films with a million boxes each were looked at")
+	t.Error("a hundred videos with a million boxes each were looked at")
 }

@@ -17,7 +17,7 @@ import (
 // maxLosses bounds the lost objects that are remembered and logged. More mean a failing disk, which a check shows.
 const maxLosses = 1000
 
-// losses are what the depot has noticed since its start, and only an operator or another node can mend.
+// losses are what the Service has noticed since its start, and only an operator or another node can repair.
 type losses struct {
 	mu      sync.Mutex // guards the fields below
 	objects map[string]loss
@@ -82,7 +82,7 @@ func (s *Service) LossWarning() error {
 // ErrCorrupt says that an object has its size, but not its bytes.
 var ErrCorrupt = errors.New("the disk has changed its bytes")
 
-// A HashMatcher reports whether a SHA-256 is that of an object.
+// HashMatcher reports whether a SHA-256 hash matches an object.
 type HashMatcher func(hash []byte) (bool, error)
 
 // Verify reads an object, and returns ErrCorrupt if its hash does not fit. Without fits it only has to be readable.

@@ -27,8 +27,8 @@ type Peers interface {
 }
 
 // confirmedSuffix ends the name of a file beside an upload, which says how many of its bytes this node has seen counted in the row.
-// The size of the upload does not say that: it may end with a piece that was refused or broke off here, while the row counts
-// the one that the client has then sent to another node. To cut such a piece off would not survive a crash.
+// The size of the upload does not say that: it may end with a chunk that was refused or broke off here, while the row counts
+// the one that the client has then sent to another node. To cut such a chunk off would not survive a crash.
 const confirmedSuffix = ".vouched"
 
 func (s *Service) clustered() bool { return s.Peers != nil && s.Peers.Clustered() }

@@ -1,13 +1,13 @@
-// Package files moves the bytes of files: from a client to a folder or a bucket, and back. It decides
-// nothing and remembers nothing: the feature files says who may do what, and where each upload stands.
+// Package files transfers file contents between clients and the object store, a folder or an S3
+// bucket. Permissions and upload progress belong to the entities of feature files.
 //
-//	upload     Begin ▶ Write, Write, … ▶ clean ▶ store ▶ Files.Finish     (upload.go, finish.go)
-//	download   Files.Locate ▶ read, and ask again twice a second          (download.go)
-//	followers  delete discarded objects; ask a tenant's scanner           (consumers.go, scan.go)
-//	check      compare the store with the rows                            (check.go, losses.go)
+//	upload     Begin ▶ Write … ▶ strip metadata ▶ store ▶ Files.Finish  (upload.go, finish.go)
+//	download   Files.Locate ▶ read, rechecking access twice a second    (download.go)
+//	consumers  delete discarded objects; call a tenant's scanner        (consumers.go, scan.go)
+//	check      compare the store with the rows                          (check.go, losses.go)
 //
-// An unfinished upload is a file in a folder of this machine, of which its row says how much is durable.
-// Package httpapi speaks tus and HTTP ranges for it.
+// An incomplete upload is a local file, and its row records the durable offset. Package httpapi
+// provides the protocols: tus and HTTP ranges.
 package files
 
 import (
@@ -40,7 +40,7 @@ type Node interface {
 	Tenant(name string) (entity.Tenant, bool)
 }
 
-// Deps are the dependencies of a Depot.
+// Deps are the dependencies of a Service.
 type Deps struct {
 	Registry     *entity.Registry
 	Store        objects.Store
@@ -55,7 +55,7 @@ type Deps struct {
 	Metrics      prometheus.Registerer
 }
 
-// A Service receives, stores and returns files.
+// Service handles the upload, storage and download of files.
 type Service struct {
 	Deps
 	opened     time.Time
@@ -64,7 +64,7 @@ type Service struct {
 	transfers  transfers
 	locks      locks
 	losses     losses
-	deletionMu sync.RWMutex // held by Keeping, and for reading by each deletion
+	deletionMu sync.RWMutex // held by WithoutDeletions, and for reading by each deletion
 
 	group    *workgroup.Group
 	node     Node // set by Serve, like the next two
@@ -74,7 +74,7 @@ type Service struct {
 	failure atomic.Pointer[error] // of the last use of the store
 }
 
-// New returns a Depot. It does nothing before Serve.
+// New returns a Service. It does nothing before Serve.
 func New(deps Deps) (*Service, error) {
 	if err := os.MkdirAll(deps.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create the folder for uploads: %w", err)
@@ -100,7 +100,7 @@ func (s *Service) Serve(node Node, link func(owner entity.Caller, ref string) st
 	s.group.Go(s.probe) // Until the store answers, or Stop.
 }
 
-// Stop interrupts all transfers, which clients can resume, and waits for the followers.
+// Stop interrupts all transfers, which clients can resume, and waits for the consumers.
 func (s *Service) Stop() { s.group.Stop(context.Background(), 0) }
 
 // Warning returns an error if the last use of the store has failed.
@@ -194,7 +194,7 @@ func (s *Service) DeleteStaleUploads(unfinished func(keep func(name string)) err
 	return err
 }
 
-// uploadFile matches how the names from partial begin.
+// uploadFile matches how the names from uploadPath begin.
 var uploadFile = regexp.MustCompile(`^[0-9]+-[0-9a-f]{32}`)
 
 // remove deletes a file, if there is one.

@@ -25,7 +25,7 @@ type Upload struct {
 	Until          time.Time // when it is deleted unless it is complete; zero: it is
 }
 
-// A Chunk is the next part of an upload.
+// Chunk is the next part of an upload.
 type Chunk struct {
 	Offset uint64
 	// Retry means that the server may have its first bytes already, which it then skips.
@@ -69,7 +69,7 @@ func (s *Service) Resume(who entity.Caller, ref string) (Upload, error) {
 	return u.state(), nil
 }
 
-// Write adds a piece to an upload, and completes it after its last byte. What has arrived is kept, also if it
+// Write adds a chunk to an upload, and completes it after its last byte. What has arrived is kept, also if it
 // returns an error.
 func (s *Service) Write(who entity.Caller, ref string, p Chunk) (Upload, error) {
 	owner, end, err := s.transfers.begin(who)
@@ -173,7 +173,7 @@ func (u *upload) write(p Chunk) (err error) {
 	return err
 }
 
-// receive copies a piece to the file, and returns the offset after the last byte that it has written.
+// receive copies a chunk to the file, and returns the offset after the last byte that it has written.
 func (u *upload) receive(p Chunk) (end uint64, err error) {
 	buffer := buffers.Get().(*[bufferBytes]byte)
 	defer buffers.Put(buffer)

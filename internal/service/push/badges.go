@@ -33,7 +33,7 @@ type badge struct {
 	until time.Time // it is not counted again before this
 }
 
-// badgeCache has those of the people who were notified lately, in two generations.
+// badgeCache caches the badges of recently notified users, in two generations.
 type badgeCache struct {
 	mu            sync.Mutex // guards the fields below
 	recent, older map[entity.Ref]*badge

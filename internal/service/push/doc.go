@@ -1,13 +1,14 @@
-// Package push sends notifications to devices: by Web Push, FCM, APNs, or the tenant's own webhook. The feature of the
-// same name decides who gets which.
+// Package push delivers notifications by Web Push, FCM, APNs or a tenant's webhook. Feature push
+// decides which devices are notified.
 //
-// A Worker follows the journal. It collects the events of a conversation for some seconds, and then lets each member
-// who has a token note what their devices are owed (rounds.go). With that the events are done: from then on a row and a timer
-// of the receiver stand for the notification, so no provider can hold up the journal, and whatever is dropped here comes again.
+// A [Worker] consumes the journal. It batches a conversation's events for a few seconds, and then
+// has each member with a push token record the pending notifications (rounds.go). That completes
+// the events: a row and a timer of the recipient now track each notification. So a slow provider
+// cannot block the journal, and a notification that is dropped here is retried.
 //
-// Each device that is owed something gets a courier (sender.go), which waits for room at its provider (pools.go),
-// has the notification composed, sends it and reports the outcome.
+// Each device with pending notifications gets a sender (sender.go). The sender waits for a slot at
+// its provider (pools.go), has the notification composed, sends it and reports the outcome.
 //
-// Tokens and texts are never logged. The providers are spoken to without libraries: each is one signed request, and
-// the libraries bring HTTP clients of their own, which would dial any address.
+// Tokens and texts are never logged. Provider SDKs are not used: each delivery is one signed
+// request, and their HTTP clients would bypass the address checks of package outbound.
 package push

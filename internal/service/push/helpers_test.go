@@ -48,7 +48,7 @@ func wait[T any](t testing.TB, from <-chan T) T {
 	}
 }
 
-// A fixture is a Worker with a real host and a real store, in memory. Only the providers are replaced.
+// fixture is a Worker with a real host and a real store, in memory. Only the providers are replaced.
 type fixture struct {
 	t       testing.TB
 	disk    vfs.FS
@@ -199,7 +199,7 @@ func (fx *fixture) until(what string, is func() bool) {
 	}
 }
 
-// counted waits until so many attempts have had an outcome, and all couriers have gone.
+// counted waits until so many attempts have had an outcome, and all senders have gone.
 func (fx *fixture) counted(provider, outcome string, want float64) {
 	fx.t.Helper()
 	fx.until("an attempt was counted as "+outcome, func() bool {
@@ -223,7 +223,7 @@ func (fx *fixture) queue(user string) (q *pb.PushQueue) {
 	return q
 }
 
-// A fakeProvider stands for a provider. Each request waits until the test answers it.
+// fakeProvider stands for a provider. Each request waits until the test answers it.
 type fakeProvider struct {
 	*httptest.Server
 	t        testing.TB

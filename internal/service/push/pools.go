@@ -27,11 +27,11 @@ const (
 	maxUnprovenPerUser = 2
 	// responsiveWithin is the time in which a provider that is well answers.
 	responsiveWithin = 3 * time.Second
-	// maxTimeouts is after how many attempts in a row that were not answered in that time a provider is doubted again.
+	// maxTimeouts is after how many attempts in a row that were not answered in that time a provider is unproven again.
 	maxTimeouts = 3
 
 	// maxSenders bounds the devices that wait here, each with a goroutine; maxWaitingPerPool bounds those of one
-	// provider, and maxUnprovenSenders those of a tenant whose providers are doubtful. The timers of the others bring them again.
+	// provider, and maxUnprovenSenders those of a tenant whose providers are unproven. The timers of the others bring them again.
 	maxSenders         = 16 << 10
 	maxWaitingPerPool  = 4 << 10
 	maxUnprovenSenders = 1 << 10
@@ -41,7 +41,8 @@ const (
 	maxIdlePools = 4 << 10
 )
 
-// A providerPool is one provider of a tenant; for Web Push, one host.
+// providerPool limits a tenant's concurrent attempts at one provider, and tracks the provider's
+// health. Each Web Push host counts as a provider.
 type providerPool struct {
 	key           poolKey
 	slots, probes semaphore
@@ -59,7 +60,7 @@ type poolKey struct {
 	service  string
 }
 
-// edgeDomain is the domain of the service of Microsoft Edge. Its many hosts are one lane, or users could make up lanes that are known.
+// edgeDomain is the domain of the service of Microsoft Edge. Its many hosts are one pool, or users could make up pools that are known.
 const edgeDomain = ".notify.windows.com"
 
 func poolKeyOf(t entity.Tenant, to *pb.PushTarget) poolKey {
@@ -74,16 +75,16 @@ func (k poolKey) isKnown() bool {
 	return k.provider != pb.PushAddress_WEB_PUSH || slices.Contains([]string{"fcm.googleapis.com", "updates.push.services.mozilla.com", "web.push.apple.com", edgeDomain}, k.service)
 }
 
-// semaphore has an element for each place that is taken.
+// semaphore is a counting semaphore with one element for each acquired slot.
 type semaphore chan struct{}
 
-// A recipient is a person for whom couriers are at work.
+// recipient is a user with active senders.
 type recipient struct {
 	senders  int // Worker.mu guards it
 	unproven semaphore
 }
 
-// enter counts a new courier, or reports that too many wait. w.mu is held.
+// enter counts a new sender, or reports that too many wait. w.mu is held.
 func (w *Worker) enter(s *sender, key poolKey) bool {
 	pool := w.pools[key]
 	if pool == nil {
@@ -120,13 +121,12 @@ func (w *Worker) leave(s *sender) {
 	}
 }
 
-// acquireSlots waits until a courier may make an attempt. If it may, it must call release afterwards. It takes a place in each of these:
+// acquireSlots waits until a sender may make an attempt. If it may, it must call release afterwards. It takes a place in each of these:
 //
-//	                   ┌─ prompt ───────────────▶ the tenant's browsers ─┐
-//	the lane's slots ──┤                                                 ├──▶ inFlight
-//	                   └─ doubted ─▶ its probes ─▶ the tenant's doubtful ┘
+//	responsive provider: pool.slots ▶ tenant.browsers ▶ inFlight
+//	unproven provider:   pool.slots ▶ pool.probes ▶ tenant.unproven ▶ inFlight
 //
-// Before a probe it takes one of its receiver's places. A known provider needs no place of the tenant or the receiver.
+// Before a probe it takes one of its recipient's slots. A known provider needs no place of the tenant or the receiver.
 func (w *Worker) acquireSlots(s *sender) (release func(), ok bool) {
 	ctx, cancel := context.WithTimeout(w.group.Context(), slotTimeout)
 	defer cancel()

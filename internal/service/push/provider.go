@@ -29,7 +29,7 @@ type provider interface {
 	send(ctx context.Context, p *payload) sendResult
 }
 
-// A payload is a notification that is ready to be sent.
+// payload is a notification that is ready to be sent.
 type payload struct {
 	*pb.ComposePushResponse
 	target  deviceKey
@@ -45,7 +45,7 @@ func (p *payload) ttl() time.Duration {
 	return cmp.Or(time.Duration(p.LifeSeconds)*time.Second, timeToLive)
 }
 
-// An sendResult is how an attempt has ended.
+// sendResult is the outcome of a delivery attempt.
 type sendResult struct {
 	outcome      string
 	status       int    // 0: there was no response
@@ -77,7 +77,7 @@ func (c Config) providers(net *httpClient) (map[pb.PushAddress_Provider]provider
 	return all, nil
 }
 
-// A httpClient makes the requests of all providers.
+// httpClient makes the HTTP requests of all providers.
 type httpClient struct {
 	public, any *http.Transport
 	agent       string

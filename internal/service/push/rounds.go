@@ -14,7 +14,7 @@ import (
 const (
 	// maxRounds is the number of conversations whose members are asked at one time. Most of a round is the wait for a commit.
 	maxRounds = 32
-	// flushThreshold is the number of waiting events from which on rounds begin at once, so that the follower does not fall behind.
+	// flushThreshold is the number of waiting events from which on rounds begin at once, so that the consumer does not fall behind.
 	flushThreshold = entity.MaxConcurrentEvents / 2
 	// youngPart is the part of the wait that a message has at least: one that is younger is left for the next round.
 	youngPart = 3
@@ -22,8 +22,8 @@ const (
 	overloadPause = time.Second
 )
 
-// A eventQueue has the events of one entity that wait for a round, in their order. Worker.mu guards it. It always
-// waits for its timer, or is in Worker.ready, or has a round in progress.
+// eventQueue holds one entity's events, in order, until a round handles them. It is always waiting
+// for its timer, in Worker.ready, or in a round. Worker.mu guards it.
 type eventQueue struct {
 	ref    entity.Ref
 	wait   time.Duration
@@ -39,7 +39,7 @@ type event struct {
 	sent      bool // it is a new message
 	arrivedAt time.Time
 	done      func(error)
-	epoch     uint64 // Worker.era when it came
+	epoch     uint64 // Worker.epoch when it came
 }
 
 // Wants implements host.Consumer. The host leaves out the tenants in which nobody has ever had a token.
@@ -72,7 +72,7 @@ func (w *Worker) Handle(e entity.JournalEntry, done func(error)) {
 // Yield drops the events that wait, because another node leads now and handles them.
 func (w *Worker) Yield() { w.epoch.Add(1) }
 
-// schedule lets the next round of a line begin after a time. w.mu is held.
+// schedule lets the next round of a queue begin after a time. w.mu is held.
 func (w *Worker) schedule(q *eventQueue, after time.Duration) {
 	if after <= 0 || w.events > flushThreshold {
 		after = 0
@@ -96,7 +96,7 @@ func (w *Worker) runRounds() {
 	}
 }
 
-// round handles the events of a line that have waited long enough.
+// round handles the events of a queue that have waited long enough.
 func (w *Worker) round(q *eventQueue) {
 	events := w.dueEvents(q)
 	err := w.group.Try(func() error {
@@ -124,7 +124,7 @@ func (w *Worker) round(q *eventQueue) {
 	w.completeEvents(q, len(events))
 }
 
-// dueEvents returns the first event of a line, and those after it that are old enough.
+// dueEvents returns the first event of a queue, and those after it that are old enough.
 func (w *Worker) dueEvents(q *eventQueue) []event {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -135,7 +135,7 @@ func (w *Worker) dueEvents(q *eventQueue) []event {
 	return q.events[:n:n]
 }
 
-// completeEvents removes the first events of a line.
+// completeEvents removes the first events of a queue.
 func (w *Worker) completeEvents(q *eventQueue, events int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -13,23 +13,24 @@ import (
 // attemptTimeout bounds an attempt, with the request for an access token if it needs one.
 const attemptTimeout = 10 * time.Second
 
-// An deviceKey is a device that is owed something.
+// deviceKey identifies a device with pending notifications.
 type deviceKey struct {
 	tenant       entity.Tenant
 	user, device string
 }
 
-// A sender sends what one device is owed, one notification after the other, so that none overtakes its taking back.
+// sender delivers one device's notifications in order, so a retraction never arrives before its
+// notification.
 type sender struct {
 	deviceKey
 	tenant   *tenant
 	pool     *providerPool
 	receiver *recipient
-	unproven bool           // it is counted in tenant.doubters
+	unproven bool           // it is counted in tenant.unprovenSenders
 	pending  *pb.PushTarget // more was owed while it worked; Worker.mu guards it
 }
 
-// dispatch starts a courier for each device that has none.
+// dispatch starts a sender for each device that has none.
 func (w *Worker) dispatch(t entity.Tenant, user string, due []*pb.PushTarget) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -38,7 +39,7 @@ func (w *Worker) dispatch(t entity.Tenant, user string, due []*pb.PushTarget) {
 	}
 }
 
-// startSender starts a courier, or tells the one that the device has to go on. w.mu is held.
+// startSender starts a sender, or tells the one that the device has to go on. w.mu is held.
 func (w *Worker) startSender(e deviceKey, target *pb.PushTarget) {
 	if s := w.senders[e]; s != nil {
 		s.pending = target

@@ -62,7 +62,7 @@ type Worker struct {
 	badges         badgeCache
 	node           Node // set by Serve
 	inFlight       semaphore
-	ready          chan *eventQueue // lines whose round can begin; each has an event, so there is always room
+	ready          chan *eventQueue // queues whose round can begin; each has an event, so there is always room
 	attemptTimeout time.Duration
 
 	group *workgroup.Group
@@ -72,7 +72,7 @@ type Worker struct {
 	mu      sync.Mutex // guards the fields below
 	tenants map[entity.Tenant]*tenant
 	queues  map[entity.Ref]*eventQueue
-	events  int // in all lines
+	events  int // in all queues
 	senders map[deviceKey]*sender
 	pools   map[poolKey]*providerPool
 }
@@ -85,7 +85,7 @@ type tenant struct {
 	web             *webPush
 	browsers        semaphore // attempts at services of Web Push that answer
 	unproven        semaphore // attempts at providers that are new or do not answer
-	unprovenSenders int       // couriers that wait for these; Worker.mu guards it
+	unprovenSenders int       // senders that wait for these; Worker.mu guards it
 
 	receivers map[string]*recipient // by user id; Worker.mu guards it
 }

@@ -134,7 +134,7 @@ func TestPool_KnownProvidersKeepCapacity(t *testing.T) {
 			w.updateHealth(s, sendResult{}.asGone(), 0) // As for an endpoint that is no URL.
 		}
 		if !w.isResponsive(s.pool) {
-			t.Errorf("%v is doubted because of requests that were never made", key)
+			t.Errorf("%v is unproven because of requests that were never made", key)
 		}
 	}
 }
@@ -144,7 +144,7 @@ func TestPool_EdgeHostsShareOne(t *testing.T) {
 		return poolKeyOf(1, &pb.PushTarget{Provider: pb.PushAddress_WEB_PUSH, Service: host})
 	}
 	if edge := lane("wns2-par02p.notify.windows.com"); !edge.isKnown() || edge != lane("made-up.notify.windows.com") {
-		t.Errorf("the lane of Edge is %v, want one that is known, for all its hosts", edge)
+		t.Errorf("the pool of Edge is %v, want one that is known, for all its hosts", edge)
 	}
 	for _, host := range []string{"a.notify.windows.com:81", "evilnotify.windows.com", "a.notify.windows.com.evil.example"} {
 		if lane(host).isKnown() {
@@ -192,7 +192,7 @@ func TestPool_DeviceMovesWithItsService(t *testing.T) {
 	fx.worker.mu.Lock()
 	defer fx.worker.mu.Unlock()
 	if got := fx.worker.senders[deviceKey{fx.tenant, "bob", "phone"}].pool.key.service; "http://"+got != other.URL {
-		t.Errorf("the attempt is in the lane of %s, want %s", got, other.URL)
+		t.Errorf("the attempt is in the pool of %s, want %s", got, other.URL)
 	}
 }
 

@@ -41,7 +41,7 @@ func newBudgets() budgets {
 	return budgets{buckets(), buckets(), buckets(), buckets()}
 }
 
-// A budget is one bucket.
+// budget is one bucket.
 type budget struct {
 	in   ratelimit.Buckets[budgetKey]
 	who  string

@@ -157,7 +157,7 @@ func TestCode_PhoneUsesSignedWebhook(t *testing.T) {
 	ann.finish(with(&pb.Proof{Challenge: sent.Challenge, Answer: strings.TrimPrefix((<-got).From, sent.Caller)}))
 }
 
-// mailServer makes the codes of a world go to a server that talks as it likes.
+// mailServer makes the codes of a fixture go to a server that talks as it likes.
 func (fx *fixture) mailServer(talk func(net.Conn)) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	must(fx.t, err)

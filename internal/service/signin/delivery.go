@@ -23,8 +23,9 @@ import (
 	"kith/internal/legal/processors"
 )
 
-// A codeMessage is a code on its way. Nothing else is ever sent to an address: the server knows it only
-// during the request that asks for the code. The JSON is the data of the webhook.
+// codeMessage is an email, SMS or call that carries a verification code. Nothing else is sent to an
+// address, because the server knows it only during the request for the code. Its JSON form is the
+// webhook's data.
 type codeMessage struct {
 	Tenant string `json:"tenant"`
 	By     string `json:"-"`
@@ -35,8 +36,8 @@ type codeMessage struct {
 	long   bool   // the code
 }
 
-// A messageTemplate has the texts of letters in one language. The arguments are the code and the name of the server;
-// that of origin says who has asked.
+// messageTemplate holds the format strings of code messages in one language. Their arguments are
+// the code and the server's name; the argument of origin describes the requesting device.
 type messageTemplate struct{ subject, code, longCode, origin string }
 
 var messageTemplates = map[string]messageTemplate{
@@ -67,7 +68,7 @@ type receipt struct {
 	NewSIMCard bool `json:"new_sim_card"`
 }
 
-// deliver returns when a mail server or the webhook has taken a letter. No queue keeps it.
+// deliver returns when a mail server or the webhook has taken a code message. No queue keeps it.
 func (rq *request) deliver(cm codeMessage, language string) (got receipt, err error) {
 	words := cmp.Or(messageTemplates[language], messageTemplates["en"])
 	switch cm.Tenant = rq.Name; {
@@ -177,8 +178,8 @@ func (m Mail) client(ctx context.Context, domain string) (*mail.Client, error) {
 	return mail.NewClient(host, options...)
 }
 
-// A smtpAuth uses PLAIN or LOGIN, whichever the server offers. The library would choose by itself only on a
-// connection that it has encrypted.
+// smtpAuth authenticates with PLAIN or LOGIN, whichever the server offers. The library negotiates
+// this only on connections that it has encrypted itself.
 type smtpAuth struct {
 	Mail
 	smtp.Auth

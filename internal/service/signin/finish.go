@@ -55,7 +55,7 @@ func (rq *request) lookUp(c *pb.Credential) (found account, err error) {
 	return account{stale: holder.UserId}, nil
 }
 
-// A recoveryOption is the row with which a name can take back an account that it has left.
+// recoveryOption is an account that one of its former credentials can take back.
 type recoveryOption struct {
 	user string
 	*pb.FormerName
@@ -110,7 +110,7 @@ func (a account) canRelease(c *pb.Credential) bool {
 	return c.Way == pb.Credential_PHONE && a.GetDormant()
 }
 
-// An signInAttempt is everything with which somebody wants to get into an account.
+// signInAttempt holds the verified proofs of a request and the account that they lead to.
 type signInAttempt struct {
 	user          string // empty: nobody has approved the link yet
 	first, second *pb.Proved

@@ -15,7 +15,7 @@ import (
 // roundedKm is how far a point moves at most when it is rounded to whole degrees.
 const roundedKm = 80
 
-// GeoIP say where networks are, and of which kind. No other server is asked.
+// GeoIP looks up the location and network type of IP addresses in local MaxMind DB files.
 type GeoIP []*maxminddb.Reader
 
 // ReadGeoIP reads files in the format MaxMind DB. They are copied into memory: a mapped file would
@@ -35,7 +35,7 @@ func ReadGeoIP(paths []string) (all GeoIP, err error) {
 	return all, nil
 }
 
-// A geoRecord is what the maps know about an address. The fields are those of MaxMind and DB-IP.
+// geoRecord is the GeoIP record of an address, with the fields of MaxMind and DB-IP.
 type geoRecord struct {
 	City struct {
 		Names map[string]string `maxminddb:"names"`

@@ -39,7 +39,7 @@ const (
 	password  = "correct horse"
 )
 
-// A fixture is a Desk with the real entities behind it, and a clock that a test can advance. Each call of
+// fixture is a Service with the real entities behind it, and a clock that a test can advance. Each call of
 // an entity takes a second.
 type fixture struct {
 	*Service
@@ -54,7 +54,7 @@ type fixture struct {
 	stops  string   // the method before which the server stops, once
 }
 
-// newFixture returns a world with the limits of a real product.
+// newFixture returns a fixture with the limits of a real product.
 func newFixture(t *testing.T, keys ...any) *fixture {
 	t.Parallel()
 	pol, _ := policy.Profile("chatters")
@@ -132,7 +132,7 @@ func (fx *fixture) stranger(n int) *app {
 	return a
 }
 
-// try calls a method as the HTTP door does.
+// try calls a method as the HTTP server does.
 func (a *app) try(req proto.Message) (proto.Message, error) {
 	r := req.ProtoReflect()
 	if f := r.Descriptor().Fields().ByName("installation"); f != nil {

@@ -43,7 +43,7 @@ func (t *tenant) relyingParty() (*webauthn.WebAuthn, error) {
 	return party, nil
 }
 
-// A webAuthnUser is an account as package webauthn needs it.
+// webAuthnUser adapts an account to webauthn.User.
 type webAuthnUser struct {
 	account
 	name string

@@ -47,8 +47,8 @@ var hashParams = &argon2id.Params{Memory: 19 << 10, Iterations: 2, Parallelism: 
 // usualTries is how many passwords an address sends before it waits apart from the others. So it takes hundreds of addresses to fill their queue.
 var usualTries = ratelimit.Per(10, 5*time.Minute)
 
-// hashPool keeps passwords from taking the cores that messages need. A quarter of the cores hash, at
-// least one, and each rests for as long as it has worked (BenchmarkPasswords).
+// hashPool limits the CPU time of password hashing. It uses a quarter of the cores, at least one,
+// at a duty cycle of 50 %.
 type hashPool struct {
 	queue, cores chan struct{}
 	reserve      chan struct{} // the queue of devices that are known or signed in

@@ -1,10 +1,11 @@
-// Package signin answers the methods with which people sign in. It does what a Step cannot: it sends
-// codes, hashes passwords, checks signatures and asks other services. Then it tells the entities of
-// feature signin what was proved, and they decide.
+// Package signin is the I/O half of signing in. It sends codes, hashes passwords, verifies
+// signatures and calls identity providers. It passes the verified proofs to the entities of
+// feature signin, which make the decisions.
 //
-// It stores nothing. What it has to know later, the client carries as a ticket (tickets.go). Each way to
-// sign in has a file, and ends in a pb.Proved: codes.go, passwords.go, passkeys.go, providers.go and
-// links.go. finish.go turns proofs into tokens, and credentials.go adds them to an account.
+// The service stores nothing: between requests, the client carries the state in an encrypted
+// ticket (tickets.go). Each sign-in method has a file and produces a proof: codes.go,
+// passwords.go, passkeys.go, providers.go and links.go. finish.go exchanges proofs for tokens, and
+// credentials.go adds them to an account.
 package signin
 
 import (
@@ -49,7 +50,7 @@ type Node interface {
 	Now() time.Time
 }
 
-// Deps are the dependencies of a Desk.
+// Deps are the dependencies of a Service.
 type Deps struct {
 	Registry  *entity.Registry
 	Node      Node
@@ -72,7 +73,7 @@ type Tenant struct {
 	Page     func() string      // the address of the web client, if Config.URL is empty
 }
 
-// A Service is where people sign in. It is safe for concurrent use.
+// Service handles the sign-in methods of all tenants. It is safe for concurrent use.
 type Service struct {
 	Deps
 	hashPool *hashPool
@@ -90,7 +91,7 @@ type tenant struct {
 	mailUpstream, phoneUpstream, breachUpstream upstream
 }
 
-// New returns a Desk without tenants.
+// New returns a Service without tenants.
 func New(deps Deps) *Service {
 	return &Service{Deps: deps, hashPool: newHashPool(), budgets: newBudgets(), tenants: map[entity.Tenant]*tenant{}}
 }
@@ -110,7 +111,7 @@ func (s *Service) Set(t Tenant) {
 	s.tenants[t.Number] = ready
 }
 
-// A request is one request.
+// request is the state of one sign-in request.
 type request struct {
 	*Service
 	*tenant
@@ -260,7 +261,7 @@ func (rq *request) network() string {
 	return ""
 }
 
-// as returns the caller for the device of this visit, as a user or, without one, as nobody.
+// as returns the caller for the device of this request, as a user or, without one, as nobody.
 func (rq *request) as(userID string) entity.Caller {
 	if userID == "" {
 		return entity.Caller{Tenant: rq.Number, Device: rq.device}
@@ -277,7 +278,7 @@ func call[Resp proto.Message](rq *request, as entity.Caller, req proto.Message) 
 	return resp, err
 }
 
-// An upstream is another server, with the places of those who wait for it.
+// upstream limits concurrent requests to an external server and counts its consecutive failures.
 type upstream struct {
 	name     string
 	waiting  chan struct{}
@@ -305,7 +306,7 @@ func (s *Service) Warning() error {
 	return nil
 }
 
-// notSentError is the error of a call that has not left this server.
+// notSentError wraps the error of an upstream request that was never sent.
 type notSentError struct{ error }
 
 func (u notSentError) Unwrap() error { return u.error }

@@ -418,7 +418,7 @@ func TestTakeBack_CancelsScheduledMessages(t *testing.T) {
 	ann := fx.stranger(1).takesBack(annMail)
 	phone.do(scheduled("send money"))
 	fx.advance(day)
-	must(t, phone.directly(scheduled("more money"))) // It was past the door.
+	must(t, phone.directly(scheduled("more money"))) // It was already authenticated.
 	ann.do(scheduled("I am back"))
 	if all := ann.do(&pb.ScheduledRequest{ConversationId: group}).(*pb.ScheduledResponse).Messages; !all[0].Stopped || all[2].Stopped {
 		t.Errorf("her list has %v", all)

@@ -14,9 +14,10 @@ import (
 	"kith/actors/pb"
 )
 
-// A entityTakeover is a game without the gateway, so it is fast enough for every kind of owner and every method that changes
-// who gets in. The thief has the owner's phone, for an hour its codes, and never a password of the owner's. Within a
-// week of that hour the owner takes the account back with whatever they have.
+// entityTakeover is a takeover that calls the entities directly, which is fast enough to cover
+// every kind of owner and every method that changes access. The attacker has the owner's phone, its
+// codes for an hour, and none of the owner's passwords. The owner takes the account back within a
+// week.
 type entityTakeover struct {
 	*fixture
 	*rand.Rand

@@ -18,9 +18,10 @@ import (
 
 var games = flag.Int("games", 60, "how many random thieves try to keep an account")
 
-// A takeover has a thief who makes random moves: first with the owner's phone and all its codes, then for some days
-// with the phone and what they have gained, perhaps after weeks in which the anchor works. Then the owner takes the
-// account back, once. The thief goes on while that waits, and must never get in again.
+// takeover is a randomized account takeover. The attacker first has the owner's phone and its
+// codes, then for some days only the phone and any credentials gained, perhaps after weeks in which
+// the anchor works. The owner takes the account back once. The attacker continues during the
+// waiting period, and must never get in afterwards.
 type takeover struct {
 	*fixture
 	*rand.Rand

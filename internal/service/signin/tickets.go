@@ -23,7 +23,7 @@ var ticketTTLs = map[pb.Ticket_Use]time.Duration{
 	pb.Ticket_WAIT: 10 * time.Minute, pb.Ticket_LINK: 30 * time.Second, pb.Ticket_APPROVAL: 2 * time.Minute,
 }
 
-// ticketCodec encrypts tickets, and computes what belongs to them.
+// ticketCodec encrypts and decrypts tickets, and derives secrets from them.
 type ticketCodec struct {
 	secret []byte
 	cipher cipher.AEAD
@@ -66,7 +66,7 @@ func (t ticketCodec) seal(ticket *pb.Ticket) string {
 	return encoding.EncodeToString(t.cipher.Seal(nonce, nonce, bytesOf(ticket), nil))
 }
 
-// open returns nil for a text that close has not made.
+// open returns nil for a text that seal has not made.
 func (t ticketCodec) open(text string) *pb.Ticket {
 	b, err := encoding.DecodeString(text)
 	n, ticket := t.cipher.NonceSize(), &pb.Ticket{}
@@ -79,12 +79,12 @@ func (t ticketCodec) open(text string) *pb.Ticket {
 	return ticket
 }
 
-// ticket returns a new ticket for the device of this visit, and for its user if it has a token.
+// ticket returns a new ticket for the device of this request, and for its user if it has a token.
 func (rq *request) ticket(use pb.Ticket_Use, proves *pb.Proved, notes ...string) *pb.Ticket {
 	return &pb.Ticket{Use: use, Device: rq.bearer(use), Until: rq.Node.Now().Add(ticketTTLs[use]).Unix(), Proves: proves, Notes: notes}
 }
 
-// bearer returns to whom a kind of ticket is bound in this visit.
+// bearer returns to whom a kind of ticket is bound in this request.
 func (rq *request) bearer(use pb.Ticket_Use) string {
 	switch use {
 	case pb.Ticket_LINK:

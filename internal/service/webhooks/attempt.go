@@ -98,7 +98,7 @@ func messageID(of uint64, e *pb.Event) string {
 	return fmt.Sprintf("msg_%d_%d_%s", of, e.Seq, strconv.FormatInt(e.At, 36))
 }
 
-// A message is the body of a delivery.
+// message is the body of a delivery.
 type message struct {
 	Type      string      `json:"type"`
 	Timestamp time.Time   `json:"timestamp"` // of the event
@@ -114,7 +114,7 @@ type messageData struct {
 	Event          json.RawMessage `json:"event"` // as clients receive it
 }
 
-// A messageContext says where something is written, and for whom.
+// messageContext describes where a message is posted and who can read it.
 type messageContext struct {
 	Type    string `json:"type"`
 	Under   uint64 `json:"under,omitempty"`

@@ -35,13 +35,13 @@ const (
 	maxReasonLength = 200
 )
 
-// A sender is somebody whose messages are checked.
+// sender is somebody whose messages are checked.
 type sender struct {
 	tenant entity.Tenant
 	user   string
 }
 
-// A senderChecks is what a sender has of the checks in progress.
+// senderChecks tracks one sender's checks in progress.
 type senderChecks struct {
 	checks int
 	turn   chan struct{} // full while the endpoint has one
@@ -171,7 +171,7 @@ func (e *endpoint) check(ctx context.Context, q *entity.PendingAsk, now time.Tim
 	return resp, how, nil
 }
 
-// A checkRequest is the body of a check.
+// checkRequest is the body of a message.check request.
 type checkRequest struct {
 	Type      string    `json:"type"`
 	Timestamp time.Time `json:"timestamp"`

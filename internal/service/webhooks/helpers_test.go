@@ -25,7 +25,7 @@ import (
 // testTimeout is how long a test waits for something that should happen.
 const testTimeout = 20 * time.Second
 
-// tenantNames are the tenants of a world. Their numbers are their positions, starting
+// tenantNames are the tenants of a fixture. Their numbers are their positions, starting
 // with 1.
 var tenantNames = []string{"acme", "bolt", "core"}
 
@@ -42,7 +42,7 @@ func local(url string) outbound.Webhook {
 	return outbound.Webhook{URL: url, Secret: secret(firstKey), InsecureHTTP: true, InsecurePrivateAddresses: true}
 }
 
-// A fixture is a Worker with its own log, and a node that answers from a map.
+// fixture is a Worker with its own log, and a node that answers from a map.
 type fixture struct {
 	*Worker
 	t       testing.TB
@@ -73,7 +73,7 @@ func newFixture(t testing.TB, hooks map[string]outbound.Webhook) *fixture {
 	return fx
 }
 
-// serving returns a world that serves.
+// serving returns a fixture that serves.
 func serving(t testing.TB, hooks map[string]outbound.Webhook) *fixture {
 	t.Helper()
 	fx := newFixture(t, hooks)
@@ -138,7 +138,7 @@ func (fx *fixture) perform(tenant entity.Tenant, seq uint64) error {
 	return wait(fx.t, fx.begin(tenant, seq))
 }
 
-// wait receives a value from a channel, and fails after patience.
+// wait receives a value from a channel, and fails after testTimeout.
 func wait[T any](t testing.TB, from <-chan T) T {
 	t.Helper()
 	select {

@@ -31,7 +31,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// A hostFixture is a Worker with a real host and a real store, in memory.
+// hostFixture is a Worker with a real host and a real store, in memory.
 type hostFixture struct {
 	t      testing.TB
 	disk   vfs.FS
@@ -129,7 +129,7 @@ func (r *hostFixture) parks(conversation uint64, want int) {
 	}
 }
 
-// A recorder is an endpoint that records the events that it accepts.
+// recorder is an endpoint that records the events that it accepts.
 type recorder struct {
 	url      string
 	down     atomic.Bool   // refuses every request
@@ -139,7 +139,7 @@ type recorder struct {
 	kept     chan recordedEvent
 }
 
-// A recordedEvent event is what a tape records of it.
+// recordedEvent is an event that a recorder has accepted.
 type recordedEvent struct {
 	Data struct {
 		ConversationID uint64 `json:"conversation_id"`

@@ -88,18 +88,19 @@ type Worker struct {
 	stopped   bool
 	deferred  bool // events wait; messages are checked
 	queues    map[entity.Tenant]*tenantQueue
-	runnable  []*tenantQueue // lines that may start an attempt; the next one comes first
+	runnable  []*tenantQueue // queues that may start an attempt; the next one comes first
 	inFlight  int
 	checks    int // in progress
 	senders   map[sender]*senderChecks
 }
 
-// A tenantQueue is the queue of one tenant. Worker.mu guards it.
+// tenantQueue holds one tenant's pending deliveries and the health of its endpoint. Worker.mu
+// guards it.
 type tenantQueue struct {
 	endpoint       *endpoint // nil: the tenant has no webhook
 	waiting        []task
 	inFlight       int
-	listed         bool      // set while the line is in Worker.turns
+	listed         bool      // set while the queue is in Worker.runnable
 	dropping       bool      // the log says that events are dropped
 	events, checks health    // apart, because an endpoint may refuse events and still check messages
 	checked        string    // the user whose check has ended last
@@ -192,7 +193,7 @@ func (w *Worker) Change(tenant string, hook outbound.Webhook) (changed bool, err
 	return true, w.assign(tenant, e)
 }
 
-// assign gives the line of a tenant its endpoint. w.mu is held.
+// assign gives the queue of a tenant its endpoint. w.mu is held.
 func (w *Worker) assign(tenant string, e *endpoint) error {
 	number, ok := w.node.Tenant(tenant)
 	if !ok {
@@ -298,7 +299,7 @@ func (w *Worker) queue(t entity.Tenant) *tenantQueue {
 	return w.queues[t]
 }
 
-// markRunnable adds a line to the turns if it may start an attempt and is not there yet. w.mu
+// markRunnable adds a queue to Worker.runnable if it may start an attempt and is not there yet. w.mu
 // is held.
 func (w *Worker) markRunnable(tq *tenantQueue) {
 	if !tq.listed && w.ready(tq) {
@@ -307,7 +308,7 @@ func (w *Worker) markRunnable(tq *tenantQueue) {
 	}
 }
 
-// ready reports whether a line may start an attempt. Each consecutive failure lowers
+// ready reports whether a queue may start an attempt. Each consecutive failure lowers
 // the number of concurrent attempts by one, down to one.
 func (w *Worker) ready(tq *tenantQueue) bool {
 	return len(tq.waiting) > 0 && tq.inFlight < max(1, w.perTenant-tq.events.failures)
@@ -350,7 +351,7 @@ func (w *Worker) perform(tq *tenantQueue, t task) {
 	t.done(err)
 }
 
-// availableEndpoint returns the endpoint of a line, or an error if no attempt for an entity is made there at
+// availableEndpoint returns the endpoint of a queue, or an error if no attempt for an entity is made there at
 // the moment.
 func (w *Worker) availableEndpoint(tq *tenantQueue, h *health, of entity.Ref) (*endpoint, error) {
 	w.mu.Lock()
@@ -432,7 +433,7 @@ func (w *Worker) count(tq *tenantQueue, how outcome) {
 	w.metrics.attempts.WithLabelValues(tq.tenant(), string(how)).Inc()
 }
 
-// tenant returns the name of the line's tenant, or an empty string if the tenant has no
+// tenant returns the name of the queue's tenant, or an empty string if the tenant has no
 // webhook. w.mu is held.
 func (tq *tenantQueue) tenant() string {
 	if tq.endpoint == nil {

@@ -18,7 +18,7 @@ import (
 	"kith/internal/outbound"
 )
 
-// A blockingEndpoint is an endpoint that responds only when the test tells it to.
+// blockingEndpoint is an endpoint that responds only when the test tells it to.
 type blockingEndpoint struct {
 	came   chan struct{} // one for each request
 	answer chan int      // the status of the next answer
