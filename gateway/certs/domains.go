@@ -43,11 +43,11 @@ func (s *Source) loadDomains() error {
 	if err != nil {
 		return err
 	}
-	standIn, err := tls.X509KeyPair(cert, key)
+	placeholder, err := tls.X509KeyPair(cert, key)
 	if err != nil {
 		return fmt.Errorf("make a certificate: %w", err)
 	}
-	s.current.Store(&certSet{first: &standIn})
+	s.current.Store(&certSet{first: &placeholder})
 	s.readStored()
 	return nil
 }

@@ -288,8 +288,8 @@ func (i *InternalServer) actions() map[string]action {
 			return a.Keys(req)
 		}},
 		adminPath + "deadletters": {console: true, verb: fasthttp.MethodGet, run: func([]byte) (any, error) {
-			letters, total, err := a.DeadLetters(maxDeadLetters)
-			return listDeadLetters(letters, total), err
+			items, total, err := a.DeadLetters(maxDeadLetters)
+			return listDeadLetters(items, total), err
 		}},
 		adminPath + "deadletters/replay": {console: true, verb: fasthttp.MethodPost, run: func([]byte) (any, error) {
 			n, err := a.ReplayDeadLetters()
@@ -397,9 +397,9 @@ func decodeStrictly(body []byte, into any) error {
 	return in.Decode(into)
 }
 
-func listDeadLetters(letters []entity.DeadLetter, total int) DeadLetters {
+func listDeadLetters(items []entity.DeadLetter, total int) DeadLetters {
 	list := DeadLetters{Total: total, Items: []DeadLetter{}}
-	for _, l := range letters {
+	for _, l := range items {
 		list.Items = append(list.Items, DeadLetter{
 			From: l.From.String(), To: l.To.Kind.String(), Number: l.Number, Method: l.Method,
 			Reason: l.Reason, Sent: l.Sent.UTC(), ParkedAt: l.ParkedAt.UTC(),

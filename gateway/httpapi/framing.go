@@ -124,8 +124,8 @@ func (h *header) add(line []byte) (fault string) {
 // token reports whether b can be the name of a field (RFC 9110 §5.6.2).
 func token(b []byte) bool {
 	for _, c := range b {
-		letter := c|0x20 >= 'a' && c|0x20 <= 'z'
-		if !letter && (c < '0' || c > '9') && strings.IndexByte("!#$%&'*+-.^_`|~", c) < 0 {
+		alpha := c|0x20 >= 'a' && c|0x20 <= 'z'
+		if !alpha && (c < '0' || c > '9') && strings.IndexByte("!#$%&'*+-.^_`|~", c) < 0 {
 			return false
 		}
 	}

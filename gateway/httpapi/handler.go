@@ -17,7 +17,7 @@ import (
 // Handler serves the methods with the option `gateway`, which need I/O and so cannot run in an
 // entity. It may block.
 type Handler interface {
-	Answer(v *RequestInfo, req proto.Message) (proto.Message, error)
+	Answer(info *RequestInfo, req proto.Message) (proto.Message, error)
 }
 
 // RequestInfo is the request metadata that a Handler receives.
@@ -41,17 +41,17 @@ func (s *Server) callHandler(x *exchange, req proto.Message) (proto.Message, *pr
 	if file, ok := req.(*pb.LinkFileRequest); ok && s.files != nil {
 		return s.link(x, file)
 	}
-	v := &RequestInfo{Caller: x.caller, From: s.client(x), Host: x.host(), Cookie: func(name string) string { return string(x.ctx.Request.Header.Cookie(name)) }}
+	info := &RequestInfo{Caller: x.caller, From: s.client(x), Host: x.host(), Cookie: func(name string) string { return string(x.ctx.Request.Header.Cookie(name)) }}
 	service, _, _ := strings.Cut(x.route.method.Name, ".")
-	desk, own := s.handlers[service]
+	handler, own := s.handlers[service]
 	if own {
-		v.MayRead, v.Allowed = x.mayRead(), s.stillAllowedConcurrent(x)
+		info.MayRead, info.Allowed = x.mayRead(), s.stillAllowedConcurrent(x)
 	} else {
-		desk = s.handler
+		handler = s.handler
 	}
-	reply, err := desk.Answer(v, req)
-	if v.SetCookie != nil {
-		x.ctx.Response.Header.Set(fasthttp.HeaderSetCookie, v.SetCookie.String())
+	reply, err := handler.Answer(info, req)
+	if info.SetCookie != nil {
+		x.ctx.Response.Header.Set(fasthttp.HeaderSetCookie, info.SetCookie.String())
 	}
 	if err == nil {
 		return reply, nil

@@ -105,13 +105,13 @@ func NewInternal(deps InternalDeps) (*InternalServer, error) {
 	if err := i.addConsole(); err != nil {
 		return nil, fmt.Errorf("the console: %w", err)
 	}
-	door := func(most int, proven bool) *baseServer {
+	newServer := func(most int, proven bool) *baseServer {
 		srv := settings(internalReadTimeout, internalIdleTimeout, internalWriteTimeout)
 		srv.Handler = func(ctx *fasthttp.RequestCtx) { i.serve(ctx, proven) }
 		srv.MaxRequestBodySize = internalBodyBytes
 		return newBaseServer(srv, limits{conns: most, perIP: most}, connMetrics)
 	}
-	i.address, i.socket = door(InternalConns-operatorConns, false), door(operatorConns, true)
+	i.address, i.socket = newServer(InternalConns-operatorConns, false), newServer(operatorConns, true)
 	return i, nil
 }
 

@@ -136,10 +136,10 @@ func (s *Server) servePublic(x *exchange, sites []Site, place *pb.FilePlace, cli
 	return x.pageNotFound()
 }
 
-func (s *Server) servePublicPage(x *exchange, visit *publicpages.Request) *problem {
+func (s *Server) servePublicPage(x *exchange, pageReq *publicpages.Request) *problem {
 	var failed *problem
-	visit.Tribe, visit.Seq, visit.After, visit.Language = x.place.ConversationId, x.place.Seq, string(x.ctx.QueryArgs().Peek("after")), x.language()
-	visit.Query = func(req proto.Message) (reply proto.Message, refused *entity.Error) {
+	pageReq.Tribe, pageReq.Seq, pageReq.After, pageReq.Language = x.place.ConversationId, x.place.Seq, string(x.ctx.QueryArgs().Peek("after")), x.language()
+	pageReq.Query = func(req proto.Message) (reply proto.Message, refused *entity.Error) {
 		c, refused := s.registry.NewInternalCall(x.caller, req)
 		if refused != nil {
 			failed = refusal(refused)
@@ -153,9 +153,9 @@ func (s *Server) servePublicPage(x *exchange, visit *publicpages.Request) *probl
 		}
 		return nil, entity.Errorf(entity.Internal, "%s", failed.Detail)
 	}
-	write, kind := visit.Page, pageTypes[".html"]
+	write, kind := pageReq.Page, pageTypes[".html"]
 	if string(x.ctx.URI().PathOriginal()) == publicpages.SitemapPath {
-		write, kind = visit.Sitemap, "application/xml; charset=utf-8"
+		write, kind = pageReq.Sitemap, "application/xml; charset=utf-8"
 	}
 	body, err := write()
 	if err != nil {

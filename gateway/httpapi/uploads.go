@@ -239,8 +239,8 @@ func (b *uploadBody) detach() {
 
 // Read implements io.Reader.
 func (b *uploadBody) Read(to []byte) (n int, err error) {
-	patience := min(stallTimeout, stallTimeout+time.Duration(b.bytes/minUploadRate)*time.Second-time.Since(b.began))
-	if err = errors.Join(b.conn.SetReadDeadline(time.Now().Add(patience)), b.ctx.Err()); err != nil { // In this order.
+	timeout := min(stallTimeout, stallTimeout+time.Duration(b.bytes/minUploadRate)*time.Second-time.Since(b.began))
+	if err = errors.Join(b.conn.SetReadDeadline(time.Now().Add(timeout)), b.ctx.Err()); err != nil { // In this order.
 		return 0, err
 	}
 	if err = io.EOF; b.stream != nil {

@@ -21,7 +21,7 @@ func (s *Session) subscribePerson(id uint32, req *protocol.SubscribeRequest) {
 	s.mu.Lock()
 	by, refusal := (*viewer)(nil), entity.Errorf(entity.Invalid, "a channel of a person is p:<user id>; data may be {\"conversation_id\": <number>}")
 	if entity.ValidUserID(user) && !invalid && s.state != closed {
-		by, refusal = s.hub.people.add(pendingSubscribe{session: s, id: id, recovered: req.Recover}, user, data.ConversationID)
+		by, refusal = s.hub.cards.add(pendingSubscribe{session: s, id: id, recovered: req.Recover}, user, data.ConversationID)
 	}
 	if refusal != nil {
 		if s.countRefusal() { // Such commands may have cost nothing.
@@ -31,9 +31,9 @@ func (s *Session) subscribePerson(id uint32, req *protocol.SubscribeRequest) {
 		return
 	}
 	s.unlock()
-	s.hub.people.mu.Lock()
-	q, ok := s.hub.people.begin(by)
-	s.hub.people.mu.Unlock()
+	s.hub.cards.mu.Lock()
+	q, ok := s.hub.cards.begin(by)
+	s.hub.cards.mu.Unlock()
 	if ok {
 		s.hub.queryCards(q)
 	}
@@ -43,7 +43,7 @@ func (s *Session) subscribePerson(id uint32, req *protocol.SubscribeRequest) {
 // as a request: a client that has reconnected subscribes to everybody on its screen at once. When a
 // query is full, the next command counts again. The caller holds mu.
 func (s *Session) joinsCardQuery(cmd *protocol.Command) bool {
-	free := s.shared < entity.MaxPeople && strings.HasPrefix(cmd.GetSubscribe().GetChannel(), personChannel) && s.hub.people.busy(keyOf(s.caller))
+	free := s.shared < entity.MaxPeople && strings.HasPrefix(cmd.GetSubscribe().GetChannel(), personChannel) && s.hub.cards.busy(keyOf(s.caller))
 	if free {
 		s.shared++
 	}
@@ -53,7 +53,7 @@ func (s *Session) joinsCardQuery(cmd *protocol.Command) bool {
 // tickPeople asks for the cards that may have changed.
 func (h *Hub) tickPeople() {
 	for {
-		q, ok := h.people.dequeue()
+		q, ok := h.cards.dequeue()
 		if !ok {
 			return
 		}
@@ -69,7 +69,7 @@ func (h *Hub) queryCards(q cardQuery) {
 	}
 	h.metrics.cardQueries.Add(float64(len(q.follows)))
 	caller := q.by.caller
-	h.backend.Submit(&entity.Call{Method: h.people.method, To: caller.Ref(), Caller: caller, Req: req}, func(r entity.Result) {
+	h.backend.Submit(&entity.Call{Method: h.cards.method, To: caller.Ref(), Caller: caller, Req: req}, func(r entity.Result) {
 		if q.requested {
 			h.Requests.Charge(ratelimit.UserOf(caller), h.backend.Policy(caller.Tenant), r, h.Now)
 		}
@@ -89,17 +89,17 @@ func (h *Hub) sendCards(q cardQuery, r entity.Result) {
 		if len(cards) > 0 && cards[0].UserId == f.user { // The cards are in the order of the request.
 			card, cards = cards[0], cards[1:]
 		}
-		waits, hears := h.people.storeCard(f, h.people.hash(card), r.Err)
+		waits, hears := h.cards.storeCard(f, h.cards.hash(card), r.Err)
 		for _, w := range waits {
 			w.session.cardReply(w, card, r.Err)
 		}
 		for _, s := range hears {
 			if !s.cardPush(card) {
-				h.people.retry(f)
+				h.cards.retry(f)
 			}
 		}
 	}
-	if next, ok := h.people.end(q, r.Err); ok {
+	if next, ok := h.cards.end(q, r.Err); ok {
 		h.queryCards(next)
 		return
 	}
@@ -112,7 +112,7 @@ func (s *Session) cardReply(w pendingSubscribe, card *pb.PersonItem, err *entity
 	s.mu.Lock()
 	defer s.unlock()
 	if err != nil {
-		s.hub.people.unfollow(s, card.UserId)
+		s.hub.cards.unfollow(s, card.UserId)
 		s.fail(w.id, err.Code.Wire(), err.Code.Temporary(), err.Msg)
 		return
 	}

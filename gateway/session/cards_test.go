@@ -100,7 +100,7 @@ func TestCards_Updates(t *testing.T) {
 		n.round()
 		expect(t, ann.got(), "card p:bob gone")
 		expect(t, ann.unwatch("p:bob"), "unsubscribed")
-		if n.hub.people.count.Load() != 0 || len(n.hub.people.of)+len(n.hub.people.viewers) != 0 {
+		if n.hub.cards.count.Load() != 0 || len(n.hub.cards.of)+len(n.hub.cards.viewers) != 0 {
 			t.Error("a subscription that has ended is still stored")
 		}
 	})
@@ -275,7 +275,7 @@ func TestCards_UnderLoad(t *testing.T) {
 			}
 		}
 		n.settle()
-		if count := n.hub.people.count.Load(); !ann.session.gone() || count != 0 || len(n.asked) > 3 {
+		if count := n.hub.cards.count.Load(); !ann.session.gone() || count != 0 || len(n.asked) > 3 {
 			t.Errorf("the session is open: %v; %d subscriptions are stored; questions for %v people", !ann.session.gone(), count, n.asked)
 		}
 	})
@@ -311,8 +311,8 @@ func TestCards_UnderLoad(t *testing.T) {
 		n.round()
 		expect(t, ann.got(), "card p:bob bob true")
 		expect(t, cat.got(), "card p:bob bob true")
-		if n.hub.people.inFlight != 0 {
-			t.Errorf("%d questions are in progress", n.hub.people.inFlight)
+		if n.hub.cards.inFlight != 0 {
+			t.Errorf("%d questions are in progress", n.hub.cards.inFlight)
 		}
 	})
 	t.Run("a card for which there is no room comes later", func(t *testing.T) {
@@ -343,7 +343,7 @@ func TestCards_SharedQueryIsStillCharged(t *testing.T) {
 	for i := range 900 {
 		ann.send(ann.watchCommand(fmt.Sprint("p:user", i)))
 	}
-	if count := n.hub.people.count.Load(); count < 300 || count > 600 {
+	if count := n.hub.cards.count.Load(); count < 300 || count > 600 {
 		t.Errorf("five requests have paid for %d subscriptions, want about %d for each", count, entity.MaxPeople)
 	}
 }
@@ -419,7 +419,7 @@ func TestCards_QueriesPerRoundAreLimited(t *testing.T) {
 	for i, want := range []int{groups - maxQueriesPerRound, 1, 0} {
 		n.round()
 		eve.watch(fmt.Sprint("p:late", i)) // It is answered at once, and takes no others along.
-		if got := len(n.hub.people.viewers[userKey{1, entity.UserNumber(1, "eve")}].stale); got != want {
+		if got := len(n.hub.cards.viewers[userKey{1, entity.UserNumber(1, "eve")}].stale); got != want {
 			t.Errorf("after a round %d cards are left, want %d", got, want)
 		}
 	}
@@ -431,8 +431,8 @@ func TestCards_HeavyViewersLeaveCapacity(t *testing.T) {
 	for i := range maxFollowedWhenBusy {
 		eve.watch(fmt.Sprint("p:user", i))
 	}
-	n.hub.people.count.Add(maxCardSubscriptions / 2)
-	defer n.hub.people.count.Add(-maxCardSubscriptions / 2)
+	n.hub.cards.count.Add(maxCardSubscriptions / 2)
+	defer n.hub.cards.count.Add(-maxCardSubscriptions / 2)
 	expect(t, eve.watch("p:bob"), "refused p:bob 503")
 	expect(t, n.signedIn("ann").watch("p:bob"), "following p:bob bob false")
 }

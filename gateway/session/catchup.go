@@ -33,11 +33,11 @@ func (s *Session) nextRead() (r logRead, wanted bool) {
 	if !s.behind || s.reading || s.state != connected || s.retryAt != 0 {
 		return logRead{}, false
 	}
-	dubious, ending := 0, false
+	unconfirmed, ending := 0, false
 	for i := len(s.channels) - 1; i >= 0; i-- {
 		switch c := &s.channels[i]; {
 		case c.needsPosition():
-			dubious++
+			unconfirmed++
 		case !c.ending || c.stage != stageKnown || c.lags():
 		case s.ended > s.hub.backend.Published():
 			ending = true // The event that ends the channel is not published yet, and would add it again.
@@ -45,9 +45,9 @@ func (s *Session) nextRead() (r logRead, wanted bool) {
 			s.remove(c, unsubscribedLeft)
 		}
 	}
-	if dubious > 0 {
+	if unconfirmed > 0 {
 		s.reading = true
-		return s.readPositions(dubious), true
+		return s.readPositions(unconfirmed), true
 	}
 	c := s.nextLagging()
 	if c == nil {
@@ -65,8 +65,8 @@ func (s *Session) nextRead() (r logRead, wanted bool) {
 	return logRead{ref: s.ref(c), after: c.pos, head: c.head, limit: int(min(uint64(s.page), c.head-c.pos))}, true
 }
 
-func (s *Session) readPositions(dubious int) logRead {
-	refs := make([]entity.Ref, 0, dubious)
+func (s *Session) readPositions(unconfirmed int) logRead {
+	refs := make([]entity.Ref, 0, unconfirmed)
 	for i := range s.channels {
 		if s.channels[i].needsPosition() {
 			refs = append(refs, s.ref(&s.channels[i]))

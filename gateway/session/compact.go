@@ -100,8 +100,8 @@ func (s *Session) expandChannel(i int) *channel {
 // tryCompact turns a channel into a compact one if possible: nothing is missing or uncertain, and
 // everything up to its position has been published. revision is that of the commit with the
 // event at this position. The caller holds mu. c is invalid afterwards.
-func (s *Session) tryCompact(c *channel, stamp uint64) {
-	if c.id == 0 || !c.id.fitsCompact() || c.stage != stageKnown || c.watched || c.ending || c.needsRecheck || c.lags() || stamp > s.hub.backend.Published() {
+func (s *Session) tryCompact(c *channel, revision uint64) {
+	if c.id == 0 || !c.id.fitsCompact() || c.stage != stageKnown || c.watched || c.ending || c.needsRecheck || c.lags() || revision > s.hub.backend.Published() {
 		return
 	}
 	i, _ := s.search(c.id)

@@ -25,20 +25,20 @@ import (
 // fixture is the environment of a Hub: logs in memory, a clock that the test advances,
 // and work that is done when the test says so.
 type fixture struct {
-	t      testing.TB
-	hub    *Hub
-	now    time.Time
-	policy policy.Policy
-	logs   map[entity.Ref]*eventLog
-	work   []func()       // pending work of the backend, in order
-	calls  []*entity.Call // without those about presence
-	reply  func(c *entity.Call) entity.Result
-	out    *entity.Error   // the error for every device that connects
-	hidden int             // events that each page says it has passed
-	full   bool            // the backend refuses reads
-	trust  *auth.KeyStatus // the Trust of the next tokens
-	stamp  uint64
-	came   map[entity.Ref]map[uint64]entity.Subscription // which conversations each user has joined, according to their own log
+	t        testing.TB
+	hub      *Hub
+	now      time.Time
+	policy   policy.Policy
+	logs     map[entity.Ref]*eventLog
+	work     []func()       // pending work of the backend, in order
+	calls    []*entity.Call // without those about presence
+	reply    func(c *entity.Call) entity.Result
+	out      *entity.Error   // the error for every device that connects
+	hidden   int             // events that each page says it has passed
+	full     bool            // the backend refuses reads
+	trust    *auth.KeyStatus // the Trust of the next tokens
+	revision uint64
+	came     map[entity.Ref]map[uint64]entity.Subscription // which conversations each user has joined, according to their own log
 }
 
 // An eventLog is the log of one entity. reach has the events that each user may read.
@@ -146,12 +146,12 @@ func (fx *fixture) position(viewer entity.Caller, ref entity.Ref) entity.Positio
 	return entity.Position{
 		Since: reach.Intervals[len(reach.Intervals)-1].From - 1,
 		Ref:   ref, Head: reach.Last(uint64(len(l.events))), Floor: max(1, l.floor), Epoch: l.epoch,
-		Ended: !present(reach.Intervals), PushToMembers: !l.large, Revision: fx.stamp, RoomAccess: l.room[viewer.User],
+		Ended: !present(reach.Intervals), PushToMembers: !l.large, Revision: fx.revision, RoomAccess: l.room[viewer.User],
 	}
 }
 
 // Published returns the last revision, because everything is published at once.
-func (fx *fixture) Published() uint64 { return fx.stamp }
+func (fx *fixture) Published() uint64 { return fx.revision }
 
 // InitialPositions uses the rows of the conversations instead of the user's own rows. The user
 // joined each conversation when their own log has an event about that, or else before the
@@ -277,8 +277,8 @@ func (fx *fixture) emit(ref entity.Ref, by string, body proto.Message, marks ...
 		l.reach[by] = entity.FullScope.Intervals
 	}
 	e := event(ref, uint64(len(l.events)+1), body)
-	fx.stamp++
-	e.By, e.Revision = by, fx.stamp
+	fx.revision++
+	e.By, e.Revision = by, fx.revision
 	if joined, ok := body.(*pb.DialogJoined); ok {
 		fx.joined(entity.Conversation(ref.Tenant, joined.ConversationId), ref.ID, entity.Subscription{JoinSeq: e.Seq})
 	}

@@ -24,7 +24,7 @@ type Hub struct {
 	delayed     delayedFlushes
 	rooms       rooms
 	presence    presenceReporter
-	people      cardTracker
+	cards       cardTracker
 	remote      remotePresence
 	count       atomic.Int64 // of the sessions in users
 	epochs      epochCache
@@ -66,7 +66,7 @@ func NewHub(cfg Config) (*Hub, error) {
 	if err := h.presence.init(h.Registry); err != nil {
 		return nil, err
 	}
-	if err := h.people.init(h.Registry); err != nil {
+	if err := h.cards.init(h.Registry); err != nil {
 		return nil, err
 	}
 	h.metrics = newMetrics(h.Config)
@@ -112,7 +112,7 @@ func (h *Hub) Published(e *entity.Event) {
 		h.recheckBlocked(e)
 	}
 	if affectsCard(e) {
-		h.people.markChanged(userKey{e.Ref.Tenant, e.Ref.ID})
+		h.cards.markChanged(userKey{e.Ref.Tenant, e.Ref.ID})
 	}
 	p := publication{hub: h, event: h.Registry.ForAudience(e)}
 	for _, number := range e.Audience.Users {

@@ -123,7 +123,7 @@ func (p *presenceReporter) schedule(u *presenceUpdate, at time.Time) {
 // The owner of the connections calls it, even if there are no connections. It reports whether it has left work for the next call.
 func (h *Hub) Tick(now time.Time) (more bool) {
 	h.tickRooms(now)
-	if h.people.round(now) {
+	if h.cards.round(now) {
 		h.tickPeople()
 	}
 	if due := h.presence.due.Load(); due == 0 || now.UnixMilli() < due {
@@ -196,7 +196,7 @@ func (h *Hub) onPresenceResult(k userKey, r entity.Result) {
 	if h.presence.end(k, refused, h.Now().Add(h.PresenceDelay)) {
 		h.reportPresence(k)
 	}
-	h.people.markChanged(k)
+	h.cards.markChanged(k)
 }
 
 // end ends the call of a user, and reports whether the next one has to be made at once. A

@@ -93,7 +93,7 @@ func TestReconnect_ReportsUnpublishedLeaveOnce(t *testing.T) {
 	fx := newFixture(t)
 	c := fx.conversation(5, 1, "ann", "bob")
 	fx.open(wire.JSON).connect("ann")
-	b := &unpublishedBackend{fx, fx.stamp}
+	b := &unpublishedBackend{fx, fx.revision}
 	fx.hub.backend = b
 	fx.log(c).reach["ann"] = []*pb.Interval{{From: 1, Through: 2}}
 	var audience *entity.Audience
@@ -104,7 +104,7 @@ func TestReconnect_ReportsUnpublishedLeaveOnce(t *testing.T) {
 	expect(t, fc.connect("ann", "c:5@1", "u:ann@1"), "connected c:5@1+ u:ann@1+", "c:5 #2 MemberLeft")
 	left.Audience = audience
 	fx.hub.Published(left)
-	b.published = fx.stamp
+	b.published = fx.revision
 	fx.emit(entity.User(1, "ann"), "ann", &pb.DialogLeft{ConversationId: 5})
 	fx.settle()
 	expect(t, fc.got(), "u:ann #2 DialogLeft", "-c:5 2000")

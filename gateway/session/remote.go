@@ -60,7 +60,7 @@ func (h *Hub) LocalPresence() (all []entity.PresenceChange) {
 	h.rooms.mu.RLock()
 	defer h.rooms.mu.RUnlock()
 	for ref, r := range h.rooms.of {
-		for _, o := range r.guests {
+		for _, o := range r.occupants {
 			if len(o.sessions) > 0 {
 				all = append(all, entity.PresenceChange{Tenant: ref.Tenant, User: o.User, Room: ref.ID})
 			}
@@ -87,7 +87,7 @@ func (h *Hub) ApplyRemotePresence(m entity.PresenceChange) {
 		delete(r.nodes, k)
 	}
 	r.mu.Unlock()
-	h.people.markChanged(k)
+	h.cards.markChanged(k)
 }
 
 // applyRemote seats somebody whom another node has let in, whether there is room or not, or lets them go.

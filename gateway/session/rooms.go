@@ -22,7 +22,7 @@ type rooms struct {
 }
 
 type room struct {
-	guests       []*occupant // by ticket
+	occupants    []*occupant // by ticket
 	byNumber     map[uint64]*occupant
 	tickets      uint64 // the last one
 	joined, left uint32 // since the last round
@@ -56,16 +56,16 @@ func (h *Hub) Occupants(ref entity.Ref, after uint64, limit int) (page []entity.
 	if r == nil {
 		return nil, 0
 	}
-	rest := r.guests[r.index(after+1):]
+	rest := r.occupants[r.index(after+1):]
 	for _, o := range rest[:min(limit, len(rest))] {
 		page = append(page, o.Occupant)
 	}
-	return page, len(r.guests)
+	return page, len(r.occupants)
 }
 
 // index returns the place of the first guest whose ticket is not less than one.
 func (r *room) index(ticket uint64) int {
-	i, _ := slices.BinarySearchFunc(r.guests, ticket, func(o *occupant, t uint64) int { return cmp.Compare(o.JoinOrder, t) })
+	i, _ := slices.BinarySearchFunc(r.occupants, ticket, func(o *occupant, t uint64) int { return cmp.Compare(o.JoinOrder, t) })
 	return i
 }
 
@@ -73,7 +73,7 @@ func (r *room) index(ticket uint64) int {
 func (all *rooms) enter(ref entity.Ref, s *Session, seating *entity.RoomAccess) bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if r := all.of[ref]; r != nil && r.byNumber[s.caller.Number] == nil && len(r.guests) >= seating.Capacity {
+	if r := all.of[ref]; r != nil && r.byNumber[s.caller.Number] == nil && len(r.occupants) >= seating.Capacity {
 		return false
 	}
 	o := all.seat(ref, s.caller.Number, s.caller.User)
@@ -99,7 +99,7 @@ func (all *rooms) seat(ref entity.Ref, number uint64, user string) *occupant {
 		r.tickets++
 		r.joined++
 		o = &occupant{Occupant: entity.Occupant{User: user, JoinOrder: r.tickets}}
-		r.guests, r.byNumber[number], all.changed[ref] = append(r.guests, o), o, r
+		r.occupants, r.byNumber[number], all.changed[ref] = append(r.occupants, o), o, r
 	}
 	return o
 }
@@ -132,10 +132,10 @@ func (all *rooms) unseat(ref entity.Ref, number uint64) {
 		return
 	}
 	i := r.index(o.JoinOrder)
-	r.guests = slices.Delete(r.guests, i, i+1)
+	r.occupants = slices.Delete(r.occupants, i, i+1)
 	delete(r.byNumber, number)
 	r.left++
-	if all.changed[ref] = r; len(r.guests) == 0 {
+	if all.changed[ref] = r; len(r.occupants) == 0 {
 		delete(all.of, ref)
 		delete(all.changed, ref)
 	}
@@ -146,7 +146,7 @@ func (all *rooms) appendRecipients(to []*Session, ref entity.Ref, speaker uint64
 	all.mu.RLock()
 	defer all.mu.RUnlock()
 	if r := all.of[ref]; r != nil {
-		for _, o := range r.guests {
+		for _, o := range r.occupants {
 			if _, blocked := slices.BinarySearch(o.blocked, speaker); !blocked {
 				to = append(to, o.sessions...)
 			}
@@ -195,7 +195,7 @@ func (all *rooms) round(now time.Time) map[entity.Ref]*pb.RoomCrowd {
 	all.next = now.Add(occupancyInterval)
 	crowds := make(map[entity.Ref]*pb.RoomCrowd, len(all.changed))
 	for ref, r := range all.changed {
-		crowds[ref] = &pb.RoomCrowd{People: uint32(len(r.guests)), Came: r.joined, Went: r.left}
+		crowds[ref] = &pb.RoomCrowd{People: uint32(len(r.occupants)), Came: r.joined, Went: r.left}
 		r.joined, r.left = 0, 0
 	}
 	clear(all.changed)

@@ -176,7 +176,7 @@ func (s *Session) end(d *Disconnect, reason string) {
 	}
 	if s.state == connecting || s.state == connected {
 		s.hub.unregister(s)
-		s.hub.people.leave(s)
+		s.hub.cards.leave(s)
 	}
 	s.state = closed
 	s.behind, s.waiting = false, nil

@@ -16,7 +16,7 @@ import (
 
 // subscribe handles a subscribe command.
 func (s *Session) subscribe(id uint32, req *protocol.SubscribeRequest) {
-	if s.hub.people.method != nil && strings.HasPrefix(req.Channel, personChannel) {
+	if s.hub.cards.method != nil && strings.HasPrefix(req.Channel, personChannel) {
 		s.subscribePerson(id, req)
 		return
 	}
@@ -138,7 +138,7 @@ func (s *Session) failUnsubscribed(id uint32) {
 // leave a channel that the server subscribed it to. The caller holds mu.
 func (s *Session) unsubscribe(id uint32, name string) {
 	if user, ok := strings.CutPrefix(name, personChannel); ok {
-		for _, waits := range s.hub.people.unfollow(s, user) {
+		for _, waits := range s.hub.cards.unfollow(s, user) {
 			s.failUnsubscribed(waits)
 		}
 	} else if ref, ok := s.hub.parseChannel(name, s.caller); ok {

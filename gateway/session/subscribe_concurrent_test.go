@@ -59,8 +59,8 @@ func (b *syncBackend) publish(ref entity.Ref, large bool, users []uint64) {
 	l := b.logs[ref]
 	e := event(ref, uint64(len(l.events)+1), &pb.MessageSent{})
 	l.events, l.large = append(l.events, e), large
-	b.stamp++
-	e.Revision = b.stamp
+	b.revision++
+	e.Revision = b.revision
 	b.mu.Unlock()
 	e.Audience = &entity.Audience{Users: users}
 	if large {

@@ -24,7 +24,7 @@ func BenchmarkIdleConnection(b *testing.B) {
 	webSocket := func(user string) []byte {
 		return append([]byte(request+"\r\n"), frame(wire.Text, fmt.Sprintf(`{"id":1,"connect":{"token":%q}}`, user))...)
 	}
-	for _, door := range []struct {
+	for _, transport := range []struct {
 		name      string
 		protocols Protocols
 		tls       *tls.Config
@@ -34,9 +34,9 @@ func BenchmarkIdleConnection(b *testing.B) {
 		{"tcp", Stream, nil, func(user string) []byte { return encoded(connectAs(user)) }},
 		{"tls", WebSocket, serverTLS(b), webSocket},
 	} {
-		b.Run(door.name, func(b *testing.B) {
+		b.Run(transport.name, func(b *testing.B) {
 			const connections, users = 4000, 100
-			fx := newFixture(b, rawTCP, func(c *Config) { c.TLS = door.tls })
+			fx := newFixture(b, rawTCP, func(c *Config) { c.TLS = transport.tls })
 			session.MaxSessions.Set(&fx.policy, connections)
 			for i := range users {
 				fx.welcome(fmt.Sprint("user", i), "")
@@ -44,7 +44,7 @@ func BenchmarkIdleConnection(b *testing.B) {
 			heap, resident := memory(b)
 			for i := range connections {
 				// Without package net, whose connections would need as much memory.
-				idle(b, fx.server.Addr(door.protocols).(*net.TCPAddr), door.tls != nil, door.hello(fmt.Sprint("user", i%users)))
+				idle(b, fx.server.Addr(transport.protocols).(*net.TCPAddr), transport.tls != nil, transport.hello(fmt.Sprint("user", i%users)))
 			}
 			if n := fx.count("sessions_connected_total"); n != connections+users {
 				b.Fatalf("%v are connected, want %d", n, connections+users)

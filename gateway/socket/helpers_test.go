@@ -36,7 +36,7 @@ type fixture struct {
 	metrics *prometheus.Registry
 	policy  policy.Policy
 	shift   atomic.Int64 // added to the clock, in nanoseconds
-	fuse    panicTrigger // for panics when the clock is read
+	trigger panicTrigger // for panics when the clock is read
 	ended   chan error   // what Run returned
 
 	turns chan func() // pending work of the backend, in order
@@ -102,7 +102,7 @@ func newFixture(t testing.TB, configure ...func(*Config)) *fixture {
 }
 
 func (fx *fixture) now() time.Time {
-	fx.fuse.hit()
+	fx.trigger.hit()
 	return time.Now().Add(time.Duration(fx.shift.Load()))
 }
 

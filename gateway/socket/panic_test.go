@@ -40,22 +40,22 @@ func (fx *fixture) withRecover(turn func()) {
 type (
 	panicCounter struct {
 		prometheus.Counter
-		fuse *panicTrigger
+		trigger *panicTrigger
 	}
 	panicGauge struct {
 		prometheus.Gauge
-		fuse *panicTrigger
+		trigger *panicTrigger
 	}
 )
 
-func (b panicCounter) Inc()          { b.fuse.hit(); b.Counter.Inc() }
-func (b panicCounter) Add(n float64) { b.fuse.hit(); b.Counter.Add(n) }
-func (b panicGauge) Inc()            { b.fuse.hit(); b.Gauge.Inc() }
-func (b panicGauge) Dec()            { b.fuse.hit(); b.Gauge.Dec() }
+func (b panicCounter) Inc()          { b.trigger.hit(); b.Counter.Inc() }
+func (b panicCounter) Add(n float64) { b.trigger.hit(); b.Counter.Add(n) }
+func (b panicGauge) Inc()            { b.trigger.hit(); b.Gauge.Inc() }
+func (b panicGauge) Dec()            { b.trigger.hit(); b.Gauge.Dec() }
 
 // injectPanics puts a trigger into each counter of a struct, and returns the triggers by name. The
 // gateway counts everything that it does, so the triggers are everywhere.
-func injectPanics(name string, metrics reflect.Value, fuses map[string]*panicTrigger) {
+func injectPanics(name string, metrics reflect.Value, triggers map[string]*panicTrigger) {
 	for i := range metrics.NumField() {
 		f := metrics.Field(i)
 		f = reflect.NewAt(f.Type(), unsafe.Pointer(f.UnsafeAddr())).Elem() // They are not exported.
@@ -72,7 +72,7 @@ func injectPanics(name string, metrics reflect.Value, fuses map[string]*panicTri
 		default:
 			continue
 		}
-		fuses[name+"."+field] = at
+		triggers[name+"."+field] = at
 	}
 }
 
@@ -117,16 +117,16 @@ func TestPanic_ClosesOneConnection(t *testing.T) {
 	entity.TokenLeeway.Set(&fx.policy, 24*time.Hour)
 	ref := entity.Conversation(1, 5)
 	fx.log(ref, "ann", "bob", "cat", "eve")
-	fuses := map[string]*panicTrigger{}
-	injectPanics("socket", reflect.ValueOf(fx.server.metrics).Elem(), fuses)
+	triggers := map[string]*panicTrigger{}
+	injectPanics("socket", reflect.ValueOf(fx.server.metrics).Elem(), triggers)
 	hub := reflect.ValueOf(fx.hub).Elem().FieldByName("metrics")
-	injectPanics("session", reflect.NewAt(hub.Type(), unsafe.Pointer(hub.UnsafeAddr())).Elem().Elem(), fuses)
+	injectPanics("session", reflect.NewAt(hub.Type(), unsafe.Pointer(hub.UnsafeAddr())).Elem().Elem(), triggers)
 	for n := range int32(40) { // Reading the clock can panic, too.
-		fuses[fmt.Sprint("clock ", n+1)] = nil
+		triggers[fmt.Sprint("clock ", n+1)] = nil
 	}
 	standing := map[string]*rawClient{}
 	went := 0
-	for name, at := range fuses {
+	for name, at := range triggers {
 		for _, user := range []string{"ann", "bob", "cat"} {
 			if standing[user] == nil {
 				standing[user] = fx.welcome(user, "")
@@ -134,7 +134,7 @@ func TestPanic_ClosesOneConnection(t *testing.T) {
 		}
 		n := int32(1)
 		if at == nil {
-			at = &fx.fuse
+			at = &fx.trigger
 			_, _ = fmt.Sscanf(name, "clock %d", &n)
 		}
 		at.left.Store(n)
@@ -154,8 +154,8 @@ func TestPanic_ClosesOneConnection(t *testing.T) {
 			t.Errorf("%s: a panic ended %d connections", name, lost)
 		}
 	}
-	if went < len(fuses)/2 {
-		t.Errorf("only %d of %d triggers caused a panic", went, len(fuses))
+	if went < len(triggers)/2 {
+		t.Errorf("only %d of %d triggers caused a panic", went, len(triggers))
 	}
 	for _, r := range standing {
 		_ = r.Close()

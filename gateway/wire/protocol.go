@@ -67,8 +67,8 @@ func (p Protocol) Commands(message []byte) iter.Seq2[*protocol.Command, error] {
 			yield(nil, malformed("a message must have at least one command"))
 			return
 		}
-		slate := commandBuffers.Get().(*commandBuffer)
-		defer slate.release()
+		buf := commandBuffers.Get().(*commandBuffer)
+		defer buf.release()
 		for n := 0; len(message) > 0; n++ {
 			if n == MaxCommands {
 				yield(nil, tooManyCommands())
@@ -76,7 +76,7 @@ func (p Protocol) Commands(message []byte) iter.Seq2[*protocol.Command, error] {
 			}
 			var cmd *protocol.Command
 			var err error
-			cmd, message, err = p.next(message, slate)
+			cmd, message, err = p.next(message, buf)
 			if err == nil && len(cmd.Connect.GetSubs()) > MaxSubs {
 				err = tooLarge("a connect command may have at most %d channels", MaxSubs)
 			}

@@ -173,12 +173,12 @@ func (p *partitioner) add(ctx context.Context, witness byte, name string, bytes 
 }
 
 // read reads a partition.
-func (p *partitioner) read(pile int) (map[string]objectState, error) {
-	err := p.writers[pile].Flush()
+func (p *partitioner) read(partition int) (map[string]objectState, error) {
+	err := p.writers[partition].Flush()
 	if err == nil {
-		_, err = p.files[pile].Seek(0, io.SeekStart)
+		_, err = p.files[partition].Seek(0, io.SeekStart)
 	}
-	seen, lines := map[string]objectState{}, bufio.NewScanner(p.files[pile])
+	seen, lines := map[string]objectState{}, bufio.NewScanner(p.files[partition])
 	for err == nil && lines.Scan() {
 		line := lines.Text()
 		number, name, _ := strings.Cut(line[1:], " ")

@@ -90,17 +90,17 @@ func (w *Worker) enter(s *sender, key poolKey) bool {
 	if pool == nil {
 		pool = &providerPool{key: key, slots: make(semaphore, maxPerPool), probes: make(semaphore, maxProbes)}
 	}
-	doubts := !pool.responsive && !key.isKnown()
-	if len(w.senders) >= maxSenders || pool.senders >= maxWaitingPerPool || doubts && s.tenant.unprovenSenders >= maxUnprovenSenders {
+	unproven := !pool.responsive && !key.isKnown()
+	if len(w.senders) >= maxSenders || pool.senders >= maxWaitingPerPool || unproven && s.tenant.unprovenSenders >= maxUnprovenSenders {
 		return false
 	}
-	w.pools[key], s.pool, s.unproven = pool, pool, doubts
+	w.pools[key], s.pool, s.unproven = pool, pool, unproven
 	pool.senders++
-	if s.receiver = s.tenant.receivers[s.user]; s.receiver == nil {
-		s.receiver = &recipient{unproven: make(semaphore, maxUnprovenPerUser)}
-		s.tenant.receivers[s.user] = s.receiver
+	if s.recipient = s.tenant.recipients[s.user]; s.recipient == nil {
+		s.recipient = &recipient{unproven: make(semaphore, maxUnprovenPerUser)}
+		s.tenant.recipients[s.user] = s.recipient
 	}
-	s.receiver.senders++
+	s.recipient.senders++
 	if s.unproven {
 		s.tenant.unprovenSenders++
 	}
@@ -113,8 +113,8 @@ func (w *Worker) leave(s *sender) {
 	if s.unproven {
 		s.tenant.unprovenSenders--
 	}
-	if s.receiver.senders--; s.receiver.senders == 0 {
-		delete(s.tenant.receivers, s.user)
+	if s.recipient.senders--; s.recipient.senders == 0 {
+		delete(s.tenant.recipients, s.user)
 	}
 	if pool.senders--; pool.senders == 0 && !pool.key.isKnown() && (!pool.responsive || len(w.pools) > maxIdlePools) {
 		delete(w.pools, pool.key)
@@ -150,7 +150,7 @@ func (w *Worker) acquireSlots(s *sender) (release func(), ok bool) {
 	}
 	shared := s.tenant.browsers
 	if !w.isResponsive(s.pool) {
-		if !s.pool.key.isKnown() && !take(s.receiver.unproven) || !take(s.pool.probes) {
+		if !s.pool.key.isKnown() && !take(s.recipient.unproven) || !take(s.pool.probes) {
 			release()
 			return nil, false
 		}

@@ -23,11 +23,11 @@ type deviceKey struct {
 // notification.
 type sender struct {
 	deviceKey
-	tenant   *tenant
-	pool     *providerPool
-	receiver *recipient
-	unproven bool           // it is counted in tenant.unprovenSenders
-	pending  *pb.PushTarget // more was owed while it worked; Worker.mu guards it
+	tenant    *tenant
+	pool      *providerPool
+	recipient *recipient
+	unproven  bool           // it is counted in tenant.unprovenSenders
+	pending   *pb.PushTarget // more was owed while it worked; Worker.mu guards it
 }
 
 // dispatch starts a sender for each device that has none.

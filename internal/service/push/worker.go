@@ -87,7 +87,7 @@ type tenant struct {
 	unproven        semaphore // attempts at providers that are new or do not answer
 	unprovenSenders int       // senders that wait for these; Worker.mu guards it
 
-	receivers map[string]*recipient // by user id; Worker.mu guards it
+	recipients map[string]*recipient // by user id; Worker.mu guards it
 }
 
 // New reads the keys of the providers.
@@ -106,7 +106,7 @@ func New(deps Deps) (*Worker, error) {
 		}
 		w.byName[name] = &tenant{
 			name: name, wait: cmp.Or(c.Wait, defaultWait), providers: providers, web: providers[pb.PushAddress_WEB_PUSH].(*webPush),
-			browsers: make(semaphore, maxToBrowsers), unproven: make(semaphore, maxUnproven), receivers: map[string]*recipient{},
+			browsers: make(semaphore, maxToBrowsers), unproven: make(semaphore, maxUnproven), recipients: map[string]*recipient{},
 		}
 	}
 	var err error

@@ -140,14 +140,14 @@ func TestPool_KnownProvidersKeepCapacity(t *testing.T) {
 }
 
 func TestPool_EdgeHostsShareOne(t *testing.T) {
-	lane := func(host string) poolKey {
+	keyOf := func(host string) poolKey {
 		return poolKeyOf(1, &pb.PushTarget{Provider: pb.PushAddress_WEB_PUSH, Service: host})
 	}
-	if edge := lane("wns2-par02p.notify.windows.com"); !edge.isKnown() || edge != lane("made-up.notify.windows.com") {
+	if edge := keyOf("wns2-par02p.notify.windows.com"); !edge.isKnown() || edge != keyOf("made-up.notify.windows.com") {
 		t.Errorf("the pool of Edge is %v, want one that is known, for all its hosts", edge)
 	}
 	for _, host := range []string{"a.notify.windows.com:81", "evilnotify.windows.com", "a.notify.windows.com.evil.example"} {
-		if lane(host).isKnown() {
+		if keyOf(host).isKnown() {
 			t.Errorf("%s is known", host)
 		}
 	}

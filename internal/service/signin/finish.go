@@ -218,8 +218,8 @@ func (rq *request) authenticate(req *pb.FinishSignInRequest) (signInAttempt, err
 
 // newUserID returns an id that says nothing about its user. 60 bits are more than their number has.
 func (rq *request) newUserID(from ...string) string {
-	const letters = 12
-	return strings.ToLower(base32.StdEncoding.EncodeToString(rq.tickets.mac("user", fmt.Appendf(nil, "%q %q", rq.device, from)))[:letters])
+	const chars = 12
+	return strings.ToLower(base32.StdEncoding.EncodeToString(rq.tickets.mac("user", fmt.Appendf(nil, "%q %q", rq.device, from)))[:chars])
 }
 
 // check checks the answer to a challenge. Only a passkey says whose it is.

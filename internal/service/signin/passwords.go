@@ -119,10 +119,10 @@ func (rq *request) newPassword(way pb.Credential_Way, password, username string)
 // isWeakPassword reports whether a password is the username, a common one, a name, an English word or a run of letters or keys, also backwards, or has at most four different characters.
 // zxcvbn could judge all of that, but would build its tables at each start of the program.
 func isWeakPassword(password, username string) bool {
-	letters := []rune(strings.ToLower(strings.TrimSpace(norm.NFKC.String(password))))
-	forwards := string(letters)
-	slices.Reverse(letters)
-	for _, guess := range []string{forwards, string(letters)} {
+	chars := []rune(strings.ToLower(strings.TrimSpace(norm.NFKC.String(password))))
+	forwards := string(chars)
+	slices.Reverse(chars)
+	for _, guess := range []string{forwards, string(chars)} {
 		if strings.EqualFold(strings.Trim(guess, "@"), username) {
 			return true
 		}
@@ -135,8 +135,8 @@ func isWeakPassword(password, username string) bool {
 			return true
 		}
 	}
-	slices.Sort(letters)
-	return len(slices.Compact(letters)) <= 4
+	slices.Sort(chars)
+	return len(slices.Compact(chars)) <= 4
 }
 
 // breached asks for all stolen passwords whose hash begins like that of this one.

@@ -26,15 +26,15 @@ type entityTakeover struct {
 	codes          []*pb.Credential // the owner's that the thief can prove now
 	second         *pb.Credential   // the owner's, if they have one
 	devices        []string         // the thief's
-	story          []string
+	trace          []string
 }
 
 func TestTakeover_NoMethodBypassesAnchor(t *testing.T) {
-	const worlds = 4
-	for first := range worlds {
+	const shards = 4
+	for first := range shards {
 		t.Run(fmt.Sprint(first), func(t *testing.T) {
 			fx := newFixture(t)
-			for seed := first; seed < 5**games; seed += worlds {
+			for seed := first; seed < 5**games; seed += shards {
 				fx.heard, fx.calls = nil, nil
 				(&entityTakeover{fixture: fx, Rand: rand.New(rand.NewPCG(uint64(seed), 1)), user: fmt.Sprint("owner", seed)}).play()
 			}
@@ -45,7 +45,7 @@ func TestTakeover_NoMethodBypassesAnchor(t *testing.T) {
 func (s *entityTakeover) play() {
 	defer func() {
 		if s.t.Failed() {
-			s.t.Logf("%s:\n%s", s.user, strings.Join(s.story, "\n"))
+			s.t.Logf("%s:\n%s", s.user, strings.Join(s.trace, "\n"))
 		}
 	}()
 	changed := s.settle()
@@ -54,7 +54,7 @@ func (s *entityTakeover) play() {
 	for range 1 + s.IntN(40) {
 		s.move()
 	}
-	s.codes, s.story = nil, append(s.story, "no more codes")
+	s.codes, s.trace = nil, append(s.trace, "no more codes")
 	s.attackUntil(began.Add([]time.Duration{time.Hour, 3 * day, 7*day - time.Hour}[s.IntN(3)]))
 	if due := changed.Add(7*day + time.Minute); due.After(s.Now()) { // Until then the anchor is an address that they have given up.
 		s.attackUntil(due)
@@ -138,7 +138,7 @@ func (s *entityTakeover) asks(device string, req proto.Message) (proto.Message, 
 	who := entity.UserCaller(1, s.user, device)
 	reply, err := call[proto.Message](&request{Service: s.Service, ctx: s.t.Context()}, who, req)
 	if err == nil {
-		s.story = append(s.story, fmt.Sprintf("%s %s %T %v: %v", s.Now().Format("02 15:04"), device, req, req, reply))
+		s.trace = append(s.trace, fmt.Sprintf("%s %s %T %v: %v", s.Now().Format("02 15:04"), device, req, req, reply))
 	}
 	return reply, err
 }

@@ -30,16 +30,16 @@ type takeover struct {
 	thiefs   []string
 	provable []string // what the thief can prove now
 	devices  []*app   // the thief's; the first is the phone
-	story    []string
+	trace    []string
 }
 
 func TestTakeover_RandomAttacksFail(t *testing.T) {
-	const worlds = 4
-	for first := range worlds {
+	const shards = 4
+	for first := range shards {
 		t.Run(fmt.Sprint(first), func(t *testing.T) {
 			fx := newFixture(t, "codes_per_day", 100, "code_pause", time.Duration(0), "codes_per_address", 1000, "sign_in_requests_per_minute", 1000)
 			fx.configure(Config{Providers: map[string]Provider{"good": fakeProvider(t)}})
-			for seed := first; seed < *games; seed += worlds {
+			for seed := first; seed < *games; seed += shards {
 				(&takeover{fixture: fx, Rand: rand.New(rand.NewPCG(uint64(seed), 0))}).play(seed)
 			}
 		})
@@ -49,7 +49,7 @@ func TestTakeover_RandomAttacksFail(t *testing.T) {
 func (tk *takeover) play(seed int) {
 	defer func() {
 		if tk.t.Failed() {
-			tk.t.Logf("game %d, whose owner has %v:\n%s", seed, tk.owners, strings.Join(tk.story, "\n"))
+			tk.t.Logf("game %d, whose owner has %v:\n%s", seed, tk.owners, strings.Join(tk.trace, "\n"))
 		}
 	}()
 	names := func(who int) []string {
@@ -79,14 +79,14 @@ func (tk *takeover) play(seed int) {
 	if oldest.Way != pb.Credential_PROVIDER && tk.IntN(4) == 0 {
 		tk.usesUpCodes(oldest)
 	}
-	tk.provable, tk.story = tk.thiefs, append(tk.story, "no more codes")
+	tk.provable, tk.trace = tk.thiefs, append(tk.trace, "no more codes")
 	tk.advance(time.Hour)
 	if quiet(tk.look(tk.user)) && tk.IntN(4) > 0 {
 		if !tk.enters(tk.app(), tk.owners[0], &pb.FinishSignInRequest{IgnoreFormer: true}) {
 			tk.t.Fatal("the oldest name neither works nor has a way back")
 		}
 		tk.advance(time.Duration(7+tk.IntN(10)) * day)
-		tk.story = append(tk.story, "the owner has noticed nothing")
+		tk.trace = append(tk.trace, "the owner has noticed nothing")
 		if tk.IntN(2) == 0 {
 			tk.strikes(oldest)
 		}
@@ -137,7 +137,7 @@ func (tk *takeover) recover() *app {
 	if !tk.enters(ann, tk.owners[0], &pb.FinishSignInRequest{TakeBack: true}) {
 		tk.t.Fatal("the owner does not get back in")
 	}
-	tk.story = append(tk.story, "the owner takes the account back")
+	tk.trace = append(tk.trace, "the owner takes the account back")
 	end := tk.Now().Add(day)
 	for range tk.IntN(8) {
 		if tk.move(); tk.IntN(4) == 0 {
@@ -205,7 +205,7 @@ func (tk *takeover) move() {
 			try(&pb.RemoveCredentialRequest{Id: 1})
 		}
 	}
-	tk.story = append(tk.story, fmt.Sprintf("%s device %d %s: %v", tk.Now().Format("02 15:04"), i, what, err))
+	tk.trace = append(tk.trace, fmt.Sprintf("%s device %d %s: %v", tk.Now().Format("02 15:04"), i, what, err))
 }
 
 // strikes uses each name of the thief to remove the owner's oldest.
@@ -213,14 +213,14 @@ func (tk *takeover) strikes(oldest *pb.Credential) {
 	for _, name := range tk.thiefs {
 		if eve := tk.app(); tk.enters(eve, name, &pb.FinishSignInRequest{IgnoreFormer: true}) {
 			_, err := eve.try(&pb.RemoveCredentialRequest{Id: oldest.Id})
-			tk.devices, tk.story = append(tk.devices, eve), append(tk.story, fmt.Sprintf("signs in with %s, and removes the oldest name: %v", name, err))
+			tk.devices, tk.trace = append(tk.devices, eve), append(tk.trace, fmt.Sprintf("signs in with %s, and removes the oldest name: %v", name, err))
 		}
 	}
 }
 
 // usesUpCodes answers all codes that unknown devices get for a name, the long ones too.
 func (tk *takeover) usesUpCodes(c *pb.Credential) {
-	tk.story = append(tk.story, "uses up the codes")
+	tk.trace = append(tk.trace, "uses up the codes")
 	rq, who := &request{Service: tk.Service, ctx: tk.t.Context()}, entity.Caller{Tenant: 1, Device: "thief"}
 	for range 200 {
 		id := tk.Uint64()

@@ -152,19 +152,19 @@ func TestTakeover_StolenPhoneCannotRename(t *testing.T) {
 
 func TestTakeover_AttackerCannotApproveNextDevice(t *testing.T) {
 	fx := newFixture(t)
-	ann, nextDoor, linked := fx.app().signIn(annMail), fx.app().signIn(annMail), fx.app()
+	ann, neighbor, linked := fx.app().signIn(annMail), fx.app().signIn(annMail), fx.app()
 	waits, link := linked.shows()
-	nextDoor.do(nextDoor.reads(link))
+	neighbor.do(neighbor.reads(link))
 	linked.finish(with(waits))
 	eve := fx.stranger(1).signIn(annMail)
 	mine := &pb.RecognizeDeviceRequest{DeviceId: eve.claims().Device}
-	nextDoor.do(mine)
+	neighbor.do(mine)
 	linked.do(mine)
 	if warned := ann.list().Unusual; len(warned) != 3 {
 		t.Errorf("the owner is warned of %v, want three devices", warned)
 	}
 	ann.signOut(ann) // Now the next device is the oldest, and there is nobody else to ask.
-	nextDoor.do(mine)
+	neighbor.do(mine)
 	eve.do(&pb.SetPasswordRequest{Password: password})
 }
 
@@ -198,12 +198,12 @@ func TestDevice_DescriptionIsOneLine(t *testing.T) {
 
 func TestPassword_ChangeCancelsPendingSignIns(t *testing.T) {
 	fx := newFixture(t, "password_sign_up", true)
-	ann, nextDoor, eve := fx.app(), fx.app(), fx.stranger(1)
+	ann, neighbor, eve := fx.app(), fx.app(), fx.stranger(1)
 	ann.finish(signUp(gardener))
-	nextDoor.finish(with(gardener))
+	neighbor.finish(with(gardener))
 	eve.finish(with(gardener))
 	ann.do(&pb.SetPasswordRequest{Password: "a better one"})
-	if _, err := nextDoor.try(&pb.SetPasswordRequest{Password: "that of a thief"}); err == nil {
+	if _, err := neighbor.try(&pb.SetPasswordRequest{Password: "that of a thief"}); err == nil {
 		t.Error("the thief has replaced the new password")
 	}
 	ann.do(&pb.SetPasswordRequest{Password: password, Second: true})
