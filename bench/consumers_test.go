@@ -18,7 +18,7 @@ import (
 	"kith/actors/pb"
 )
 
-// BenchmarkConsumers measures what a follower of messages costs, without what it does with them.
+// BenchmarkConsumers measures what a consumer of messages costs, without what it does with them.
 // Servers without and with one take turns in the same process. The metrics are the medians of the
 // CPU time of a message, and of the differences within a turn.
 func BenchmarkConsumers(b *testing.B) {
@@ -61,9 +61,9 @@ func (c *noopConsumer) Handle(_ entity.JournalEntry, done func(error)) {
 	go done(nil) // It ends when done returns.
 }
 
-// BenchmarkPast starts a new follower that wants the past on a store with b.N messages. Run it with
+// BenchmarkPast starts a new consumer that wants the past on a store with b.N messages. Run it with
 // -benchtime 1000000x. Meanwhile a user sends one message after the other: the metrics are the times
-// until the reply, without and with the follower, and what the follower costs for each event.
+// until the reply, without and with the consumer, and what the consumer costs for each event.
 func BenchmarkPast(b *testing.B) {
 	m := newDialogUser(b)
 	m.all(b.N/dialogsOfOne+1, func(i, n int) (string, string, entity.Message) {

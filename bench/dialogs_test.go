@@ -58,7 +58,7 @@ func newDialogUser(b testing.TB) *dialogUser {
 	return m
 }
 
-// start starts the host, with followers.
+// start starts the host, with consumers.
 func (m *dialogUser) start(consumers map[string]host.Consumer) {
 	var err error
 	m.host, err = host.Start(host.Config{

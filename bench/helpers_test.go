@@ -81,7 +81,7 @@ func openStore(b testing.TB) *storage.DB {
 }
 
 // newBenchServer starts a server, connects all people and sends one message in each
-// direction, so that the benchmark measures the steady state. followers may be nil.
+// direction, so that the benchmark measures the steady state. consumers may be nil.
 func newBenchServer(b testing.TB, d wire.Dialect, loops int, consumers map[string]host.Consumer) *benchServer {
 	w := &benchServer{b: b, dialect: d, store: &countingStore{DB: openStore(b)}}
 	r, pol := registry(b), benchPolicy(b)

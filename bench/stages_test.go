@@ -22,7 +22,7 @@ import (
 //	receive  a client's frame, its command, the call, the entity's mailbox
 //	step     the Step, and its outcome into the commit queue
 //	take     the group out of the queues
-//	commit   stamps, the batch, the log, the fsync, the new view
+//	commit   revisions, the batch, the log, the fsync, the new view
 //	release  the reply and two publications, encoded and queued
 //	flush    the queues to the connections
 //

@@ -91,7 +91,7 @@ func (s *site) chapters() []chapter {
 		{"What Kith does", []page{
 			guide("accounts", "Signing up and in, and what happens when a phone is stolen."),
 			guide("people", "Devices, ages, terms, consents, contacts, a copy of all data, and erasure."),
-			guide("files", "Pictures, voice, films and documents: uploading, sending and fetching them."),
+			guide("files", "Images, voice, videos and documents: uploading, sending and fetching them."),
 			guide("tribes", "Roles, posts, comments, meetups, albums, the feed and public pages."),
 			guide("rooms", "Many people at one moment, with nothing stored."),
 			guide("nearby", "People and places around, encounters, live locations, and what each lets others know."),

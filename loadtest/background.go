@@ -19,7 +19,7 @@ const (
 	backgroundBurst = 3
 	// moveEvery is after how many bursts somebody goes to another node for no reason. So no node stays without users.
 	moveEvery = 25
-	// hastyTimeout is the least patience of these users. Some leave a node that still has their messages.
+	// hastyTimeout is the least timeout of these users. Some leave a node that still has their messages.
 	hastyTimeout = 500 * time.Millisecond
 )
 

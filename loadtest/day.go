@@ -112,7 +112,7 @@ func (a *activity) pickUser(from []*simclient.User, fits func(*simclient.User) b
 	return p, false
 }
 
-// messageTask returns the beat of the messages of some people. If nobody is here, a message waits for its sender.
+// messageTask returns the periodic task of the messages of some people. If nobody is here, a message waits for its sender.
 func (a *activity) messageTask(rate float64, senders []*simclient.User) periodicTask {
 	return periodicTask{rate: rate, do: func(due int64) {
 		p, _ := a.pickUser(senders, nil)
@@ -120,7 +120,7 @@ func (a *activity) messageTask(rate float64, senders []*simclient.User) periodic
 	}}
 }
 
-// churnTask returns the beat at which somebody leaves, and whoever has been away longest comes back. People leave only when they have
+// churnTask returns the periodic task at which somebody leaves, and whoever has been away longest comes back. People leave only when they have
 // their answers: otherwise their time away would count as the server's.
 func (a *activity) churnTask() periodicTask {
 	away := int(float64(a.plan.Churn) * a.plan.Away.Seconds())
@@ -136,7 +136,7 @@ func (a *activity) churnTask() periodicTask {
 	}}
 }
 
-// browsingTasks returns the beats of what people do besides writing.
+// browsingTasks returns the periodic tasks of what people do besides writing.
 func (a *activity) browsingTasks() []periodicTask {
 	memberships := a.users()
 	calling := func(perMessage float64, prefix, row, method string, request func(id, seq uint64) entity.Message) periodicTask {

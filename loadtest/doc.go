@@ -1,26 +1,26 @@
-// Package loadtest is the load tool, `kith load`. It simulates thousands of users over
-// real sockets, measures what a message costs the server, and proves that every message
-// arrived.
+// Package loadtest implements `kith load`. It simulates thousands of users over real sockets,
+// measures the server's cost per message, and verifies that every message arrives.
 //
-// The load is a closed loop. Each sender has a fixed number of messages in flight. It
-// may send the next one when it has the acknowledgement and every other member has
-// received the message. So only delivered messages count, and a slow server gets fewer
-// requests. With a rate it is an open loop (schedule.go): messages are due on a schedule,
-// and their latency counts from then, so a stall is seen by all who would have waited.
+// By default a load is a closed loop: each sender has a fixed number of messages in flight. A message
+// is complete when it is acknowledged and every other member has received it, so a slow server gets
+// fewer requests. With a rate, a load is an open loop (schedule.go). Latency then counts from the
+// time a message was due, which avoids coordinated omission.
 //
-// The clients share the machine with the server, so they must be cheap: all of them run
-// on one event loop, with one goroutine, no locks, and frames that are encoded only
-// once. Package talk simulates the users, package oracle checks their messages, and
-// package echo measures the lower bound of the cost.
-// For more sockets than one process may have, a leader (distributed.go, sockets.go) directs several workers (worker.go) through package team.
+// The clients share the machine with the server, so they all run on one event loop, without locks.
+// If a load needs more sockets than one process may open, a leader (distributed.go, sockets.go)
+// directs several workers (worker.go).
 //
-// This package has the loads of messages and connections, and what all loads share: a Plan, a Server, and a Report. Below it are
+// This package has the message and connection loads, and the types that all loads share: Plan,
+// Server and Report. Its subpackages are:
 //
-//	features                  the loads of files, notifications and assistants
-//	inprocess                 the loads without sockets
-//	scenarios, slo, exit      what people ask for, and how a run ends
-//	result, page, plot        what they get
-//	machine                   what the machine is, and who else uses it
-//	faults                    the rig that breaks a cluster
-//	town, replay, irc         the people whom visitors meet
+//	simclient, oracle          simulated clients, and the check of their messages
+//	coordinator                the protocol between leader and workers
+//	echo                       a minimal server, as a lower bound of the cost
+//	features                   loads for files, push notifications and assistants
+//	inprocess                  loads without sockets
+//	scenarios, slo, exit       scenario files, objectives and exit codes
+//	result, htmlreport, plot   output formats
+//	machine                    the machine's description and CPU usage
+//	faults                     fault injection for a cluster
+//	replay, irc                replay of IRC logs
 package loadtest

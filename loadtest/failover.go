@@ -117,7 +117,7 @@ func (cp *connPool) failOver(closed *userConn) {
 	})
 }
 
-// watch closes the links of users who have waited in vain, until the fleet is closed. Somebody must have joined.
+// watch closes the links of users who have waited in vain, until the pool is closed. Somebody must have joined.
 func (cp *connPool) watch() {
 	r := cp.failover
 	look := func() {

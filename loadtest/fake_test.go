@@ -24,7 +24,7 @@ type fakeServer struct {
 	tamper func(user string, n int, frame []byte) [][]byte
 	refuse bool // refuse all messages
 
-	mu    sync.Mutex // guards what is below, and the seats
+	mu    sync.Mutex // guards what is below, and the connections
 	conns map[string]*fakeConn
 	seqs  map[uint64]uint64
 }

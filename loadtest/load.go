@@ -42,7 +42,7 @@ type load struct {
 	over    bool // used only on the event loop
 }
 
-// newLoad starts a fleet without users.
+// newLoad starts a pool without users.
 func newLoad(s *Server, p Plan, senders int) (*load, error) {
 	if p.Size < oracle.MinTextBytes || p.Size > MaxSize {
 		return nil, exit.Errorf(exit.Usage, "a message cannot have %d bytes: it needs at least %d to be recognized again, and at most %d are allowed", p.Size, oracle.MinTextBytes, MaxSize)
@@ -409,7 +409,7 @@ func (l *load) wait(ctx context.Context, d time.Duration, shown func()) error {
 // askEvery is how often await asks.
 const askEvery = 10 * time.Millisecond
 
-// await asks a function on the event loop until it says true, or until the patience is over.
+// await asks a function on the event loop until it says true, or until the timeout is over.
 func (l *load) await(ctx context.Context, timeout time.Duration, reached func() bool) (ok bool, err error) {
 	for deadline := time.Now().Add(timeout); ; time.Sleep(askEvery) {
 		if err = l.pool.do(ctx, func() { ok = reached() }); err != nil || ok || time.Now().After(deadline) {

@@ -7,7 +7,7 @@ import (
 	"kith/loadtest/simclient"
 )
 
-// A Peer is a server that is not Kith. Direct, Group and Idle can measure one, with the codec talk.Echo. bench/peers has them.
+// A Peer is a server that is not Kith. Direct, Group and Idle can measure one, with the codec simclient.Echo. bench/peers has them.
 type Peer interface {
 	// Prepare makes the accounts and the groups of people, and tells each of them what to speak. It is not measured.
 	Prepare(ctx context.Context, people []*simclient.User) error

@@ -24,7 +24,7 @@ type Plan struct {
 	Connections int           // for an idle load
 	InFlight    int           // per sender
 	Size        int           // bytes of text, or of a document
-	Images      bool          // for a load with files: they are pictures, not documents
+	Images      bool          // for a load with files: they are images, not documents
 	Width       int           // of these, in pixels
 	Stored      int           // files that are uploaded first
 	Cities      int           // for a load of people nearby
@@ -75,7 +75,7 @@ type Parameters struct {
 	Connections int     `json:"connections,omitempty"`
 	InFlight    int     `json:"inflight,omitempty"`
 	SizeBytes   int     `json:"size_bytes,omitempty"`
-	Width       int     `json:"width,omitempty"` // of pictures
+	Width       int     `json:"width,omitempty"` // of images
 	Stored      int     `json:"stored,omitempty"`
 	Cities      int     `json:"cities,omitempty"`
 	Stadium     int     `json:"stadium,omitempty"`

@@ -64,11 +64,11 @@ type userConn struct {
 	dialed int64         // when its user began to join
 	tries  int           // how often its user may still connect again if the login is dropped
 
-	// These are for a fleet whose people come and go.
+	// These are for a pool whose people come and go.
 	gone    bool              // its user has left
 	attempt *reconnectAttempt // nil unless its user is coming back
 
-	// These are for a fleet that roams.
+	// These are for a pool that roams.
 	node      int
 	heard     int64         // when something has last come, or nothing was expected
 	timeout   time.Duration // with a silent node

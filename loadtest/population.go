@@ -204,7 +204,7 @@ func (pop *population) histogramFor(prefix, row string) *hdrhistogram.Histogram 
 	return times
 }
 
-// onMeasureStart is called on the event loop when the measurement begins. The society may be nil, as in the next two methods.
+// onMeasureStart is called on the event loop when the measurement begins. The population may be nil, as in the next two methods.
 func (pop *population) onMeasureStart() {
 	if pop == nil {
 		return
@@ -270,7 +270,7 @@ func (pop *population) reconnectAll() {
 	pop.away = nil
 }
 
-// addTo waits for the last calls, and adds the society's own figures to a report.
+// addTo waits for the last calls, and adds the population's own figures to a report.
 func (pop *population) addTo(ctx context.Context, r *Report) error {
 	if pop == nil {
 		return nil

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// dialingAtOnce is how many connections are being made at once. Unlike in fleet.join, nobody waits for the login of somebody else.
+	// dialingAtOnce is how many connections are being made at once. Unlike in pool.join, nobody waits for the login of somebody else.
 	dialingAtOnce = 16
 	// firstRetry and lastRetry bound the random pause of somebody whom the server has turned away, which doubles in between.
 	// These are the defaults of the SDKs.

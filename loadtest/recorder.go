@@ -23,7 +23,7 @@ type Recorder struct {
 	nodes       []Server                  // copies of it and its others, from when the phase began
 	scrapes     bool                      // the server's metrics are read
 	local       []int                     // the processes of these nodes, if they are on this machine
-	traffic     *traffic                  // nil while no fleet is followed
+	traffic     *traffic                  // nil while no pool is followed
 	series      map[string]*result.Series // by name; a Label is added to that in allSeries
 	phases      []result.Phase            // the last one is open while its To is 0
 	first, last *machine.Snapshot         // at the beginning, and when the load last said that it is done, while its server still ran

@@ -24,7 +24,7 @@ const (
 	minSleep = 200 * time.Microsecond
 	// maxSleep lets a schedule notice its end.
 	maxSleep = 20 * time.Millisecond
-	// maxTurn bounds what one beat does in a turn, so that the event loop also reads.
+	// maxTurn bounds what one periodic task does in a turn, so that the event loop also reads.
 	maxTurn = 2048
 	// punctual is how late the load may be with 99 % of its messages, and still has kept its schedule.
 	punctual = 10 * time.Millisecond
@@ -81,7 +81,7 @@ func (s *ScheduleReport) err() error {
 	return exit.Errorf(exit.Missed, "the server is too slow for this rate: %d messages that were due never got one of the places of --inflight", s.Unsent)
 }
 
-// sendTask returns the beat of messages from some people. They take turns, in an order in which neighbours do not follow each other.
+// sendTask returns the periodic task of messages from some people. They take turns, in an order in which neighbours do not follow each other.
 func (l *load) sendTask(rate float64, senders []*simclient.User) periodicTask {
 	order, n := rand.New(rand.NewPCG(1, 1)).Perm(len(senders)), 0
 	return periodicTask{rate: rate, do: func(due int64) {
@@ -98,7 +98,7 @@ func (l *load) write(p *simclient.User, due int64) {
 	}
 }
 
-// beginSchedule starts the load's beats. Without any, all senders write at the plan's rate. stop must be called.
+// beginSchedule starts the load's periodic tasks. Without any, all senders write at the plan's rate. stop must be called.
 func (l *load) beginSchedule(ctx context.Context) *schedule {
 	s := &schedule{pool: l.pool, tasks: l.tasks, begun: l.pool.now(), late: simclient.NewHistogram()}
 	if s.tasks == nil {

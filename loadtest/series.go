@@ -165,7 +165,7 @@ type traffic struct {
 	counts oracle.Counts
 }
 
-// follow records the messages of a load until its fleet closes. Somebody must be connected, and nothing be sent yet.
+// follow records the messages of a load until its pool closes. Somebody must be connected, and nothing be sent yet.
 func (r *Recorder) follow(l *load) {
 	if r == nil {
 		return
@@ -181,7 +181,7 @@ func (r *Recorder) follow(l *load) {
 	r.traffic = t
 }
 
-// sampleTraffic does not use fleet.do, which would take the load's error from it.
+// sampleTraffic does not use pool.do, which would take the load's error from it.
 func (r *Recorder) sampleTraffic(ctx context.Context) {
 	r.mu.Lock()
 	t := r.traffic

@@ -49,7 +49,7 @@ func Storm(ctx context.Context, s *Server, p Plan) (*Report, error) {
 	return r, err
 }
 
-// A storm is a society whose first people are cut off.
+// A storm is a population whose first people are cut off.
 type storm struct {
 	*population
 	missed int64 // deliveries that were owed when they came back

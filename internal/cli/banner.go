@@ -28,7 +28,7 @@ type banner struct {
 }
 
 // printBanner says that the node is ready: to a person with addresses to open in a browser, to
-// whoever else looks with those of its doors.
+// whoever else looks with those of its listeners.
 func (c *ServeCmd) printBanner(out io.Writer, n *server.Node) error {
 	w := banner{
 		WebSocket: n.WebSocketURL(),

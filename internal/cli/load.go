@@ -248,8 +248,8 @@ type LoadFilesCmd struct {
 	loadFlags
 	Users    int           `default:"16" help:"Number of users, who are in pairs. In each, one sends a file at a time."`
 	Size     string        `default:"256KiB" help:"Size of a document, such as 4096 or 200MiB."`
-	Images   bool          `help:"Send pictures in JPEG instead, of which the server makes thumbnails."`
-	Width    int           `default:"2048" help:"Width of a picture in pixels."`
+	Images   bool          `help:"Send images in JPEG instead, of which the server makes thumbnails."`
+	Width    int           `default:"2048" help:"Width of an image in pixels."`
 	Stored   int           `placeholder:"N" help:"Upload N small files first."`
 	Duration time.Duration `default:"10s" help:"Time in which files are begun and measured."`
 	Warmup   time.Duration `default:"2s" help:"Duration of the load before the measurement, and of the texts alone."`

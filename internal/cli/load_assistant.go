@@ -36,7 +36,7 @@ message, that has a piece which differs from that message, or that is not what t
 Lost signals are counted.`
 }
 
-// maxLoadPace keeps the first piece of an answer within the patience of the load: the review holds back about 70 pieces.
+// maxLoadPace keeps the first piece of an answer within the timeout of the load: the review holds back about 70 pieces.
 const maxLoadPace = 200 * time.Millisecond
 
 // Run measures.

@@ -40,7 +40,7 @@ writes, is shown as a dash and missing in JSON. Ctrl-C ends it.`
 }
 
 const (
-	// topEvery is the time between two pictures, and topTimeout how long the server may take for one.
+	// topEvery is the time between two refreshes, and topTimeout how long the server may take for one.
 	topEvery, topTimeout = 2 * time.Second, 10 * time.Second
 	// sparkLength is how many earlier values are drawn beside a figure: a minute.
 	sparkLength = 30

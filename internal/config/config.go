@@ -40,7 +40,7 @@ type Config struct {
 	// Cluster is for servers with several nodes. A single one needs none of it: `kith cluster invite` makes it the
 	// first node of a cluster while it runs.
 	Cluster cluster.Settings `toml:"cluster"`
-	// Files says where pictures, voice, films and documents are stored.
+	// Files says where images, voice, videos and documents are stored.
 	Files files.Config `toml:"files"`
 	// Tenants are isolated customers, by name. Default: one, "demo", with the profile "dev".
 	// It does not exist if the file has other tenants.

@@ -79,7 +79,7 @@ func (d *decoder) value(dst reflect.Value, value any, key string) (ok bool) {
 	return want == ""
 }
 
-// policy sets keys that features and doors have declared.
+// policy sets keys that features and transports have declared.
 func (d *decoder) policy(p *policy.Policy, tree map[string]any, key string) {
 	for _, name := range slices.Sorted(maps.Keys(tree)) {
 		k := policy.KeyOf(name)

@@ -77,7 +77,7 @@ func TestDefaults_FitAvailableMemory(t *testing.T) {
 		t.Errorf("the store takes %d MiB of 512, which leaves %d beside what Go may use", store>>20, rest>>20)
 	}
 	if got := small.Files.MemoryBytes; got > memory/GoShare/2 {
-		t.Errorf("pictures may take %d MiB of 512", got>>20)
+		t.Errorf("images may take %d MiB of 512", got>>20)
 	}
 	tiny := Default()
 	tiny.fitToMemory(1 << 20)

@@ -90,7 +90,7 @@ func (c Config) RequireNoStrayObjects() error {
 }
 
 // MaxTransfers leaves half of the connections for HTTP to calls. With S3 it is no more than can read at
-// once, so that the depot shares these places fairly.
+// once, so that the file service shares these places fairly.
 func (c Config) MaxTransfers() int {
 	most := max(1, min(c.Files.MaxTransfers, c.HTTP.MaxConns/2))
 	if c.Files.S3.Set() {

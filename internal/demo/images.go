@@ -14,7 +14,7 @@ import (
 	"kith/gateway/client"
 )
 
-// scenes stand in a script for pictures that are uploaded as people upload theirs. Each is painted once, when it is first needed.
+// scenes stand in a script for images that are uploaded as people upload theirs. Each is painted once, when it is first needed.
 var scenes = map[string]func() ([]byte, error){
 	"painted": landscape{[3]rgb{{46, 58, 120}, {222, 108, 124}, {255, 184, 108}}, rgb{104, 72, 116}, rgb{48, 42, 82}, rgb{18, 44, 84}, 0.95, 0.48, 0}.file(),
 	"dawn":    landscape{[3]rgb{{112, 146, 186}, {226, 196, 190}, {255, 222, 170}}, rgb{134, 146, 172}, rgb{78, 96, 124}, rgb{60, 96, 128}, 0.45, 0.44, 1.1}.file(),
@@ -31,7 +31,7 @@ func requireScene(l line, name string) error {
 	return nil
 }
 
-// upload paints a picture, and uploads it for a resident.
+// upload paints an image, and uploads it for a resident.
 func (t *Town) upload(ctx context.Context, p *resident, scene string) (*pb.Media, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -45,7 +45,7 @@ func (t *Town) upload(ctx context.Context, p *resident, scene string) (*pb.Media
 	}
 	ref, err := client.Upload(ctx, t.HTTP, token, scene+".jpg", int64(len(file)), bytes.NewReader(file))
 	if err != nil {
-		return nil, fmt.Errorf("%s uploads a picture: %w", p.ID, err)
+		return nil, fmt.Errorf("%s uploads an image: %w", p.ID, err)
 	}
 	return &pb.Media{Ref: ref}, nil
 }
@@ -69,7 +69,7 @@ func (l landscape) file() func() ([]byte, error) {
 	})
 }
 
-// horizon is where the sea begins. Places are in heights of the picture.
+// horizon is where the sea begins. Places are in heights of the image.
 const horizon = 0.6
 
 // paintColumn paints the sky and the hills, and then their mirror image from what it has painted.

@@ -111,7 +111,7 @@ func (c *chat) lastOf(user string, line int) uint64 {
 	return 0
 }
 
-// The pictures of the script all have this size.
+// The images of the script all have this size.
 const photoWidth, photoHeight = 960, 640
 
 // contentOf returns the content of a message.

@@ -72,7 +72,7 @@ type Line struct {
 	Edit      string   // the new text after an edit
 	Revoke    bool
 	Pin       bool
-	Photo     string // the address of a picture, or painted; Text is the caption
+	Photo     string // the address of an image, or painted; Text is the caption
 	Options   []Option
 	Reactions []Reaction
 	Comments  []Line  // on a post

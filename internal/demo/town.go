@@ -128,7 +128,7 @@ func (t *Town) report(ctx context.Context, err error) {
 	}
 }
 
-// after adds an action to the agenda.
+// after adds an action to the schedule.
 func (t *Town) after(d time.Duration, do func(context.Context) error) {
 	t.schedule.add(time.Now().Add(time.Duration(float64(d)/t.Pace)), do)
 }

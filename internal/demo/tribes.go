@@ -27,7 +27,7 @@ const (
 // readPostAction reads a line that only a post can have below it, and returns the users who act:
 //
 //	public: yes
-//	picture: chen dawn The first light    makes the post an album: who adds which scene, and the caption
+//	image: chen dawn The first light    makes the post an album: who adds which scene, and the caption
 //	when: Sunday 07:30 4h                 makes it a meetup, on the next such day
 //	about: We go round the island.        the rest is for meetups, and follows "when"
 //	address: The slipway

@@ -17,7 +17,7 @@ import (
 	"kith/internal/legal"
 )
 
-// rows adds what an entity has about the person to a book.
+// rows adds what an entity has about the person to a pager.
 func (w *writer) rows(b *pager, ref entity.Ref) error {
 	last := ""
 	for from, more := entity.Key(nil), true; more; more = from != nil {

@@ -28,7 +28,7 @@ const (
 	secret = "what-the-provider-said"
 )
 
-// connect returns a client of a stand-in. When the test ends, the server waits for its handlers: so each test also
+// connect returns a client of a fake model. When the test ends, the server waits for its handlers: so each test also
 // checks that the client has hung up.
 func connect(t *testing.T, s *fake.Server, l llm.Limits) *llm.Client {
 	t.Helper()

@@ -1,6 +1,6 @@
 package media
 
-// A film in fragments says in each where its samples are: see section 8.8 of ISO/IEC 14496-12.
+// A video in fragments says in each where its samples are: see section 8.8 of ISO/IEC 14496-12.
 
 // The flags of the header of a track in a fragment (tfhd), and of a run of its samples (trun). Most say that a field is there.
 const (

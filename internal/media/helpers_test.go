@@ -18,7 +18,7 @@ import (
 // canary is in all metadata that the tests make.
 const canary = "CANARY"
 
-// The colours of the quarters of every picture, in the order in which one reads.
+// The colours of the quarters of every image, in the order in which one reads.
 var (
 	red, green  = color.NRGBA{255, 0, 0, 255}, color.NRGBA{0, 255, 0, 255}
 	blue, white = color.NRGBA{0, 0, 255, 255}, color.NRGBA{255, 255, 255, 255}
@@ -40,7 +40,7 @@ func sample(t testing.TB, name string) []byte {
 	return b
 }
 
-// quarters draws a picture, with grain that makes it as hard to compress as a photo.
+// quarters draws an image, with grain that makes it as hard to compress as a photo.
 func quarters(width, height int, colours [4]color.NRGBA) *image.NRGBA {
 	m, random := image.NewNRGBA(image.Rect(0, 0, width, height)), rand.New(rand.NewPCG(1, 2))
 	for y := range height {
@@ -124,7 +124,7 @@ func riff(name string, parts ...[]byte) []byte {
 
 func asWebP(chunks ...[]byte) []byte { return riff("RIFF", []byte("WEBP"), slices.Concat(chunks...)) }
 
-// withOrientation returns a picture of each format that can have one.
+// withOrientation returns an image of each format that can have one.
 func withOrientation(t testing.TB, orientation int) map[string][]byte {
 	m := quarters(480, 320, upright)
 	return map[string][]byte{
@@ -134,7 +134,7 @@ func withOrientation(t testing.TB, orientation int) map[string][]byte {
 	}
 }
 
-// plainAndDirty returns pairs of a picture and the same with all the metadata that it can have.
+// plainAndDirty returns pairs of an image and the same with all the metadata that it can have.
 func plainAndDirty(t testing.TB) map[string][2][]byte {
 	const archive = "PK\x03\x04" + canary + "<script>"
 	text := []byte(canary + "!") // Its length is odd.

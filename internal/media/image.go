@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// MaxPixels bounds a picture. Cameras that are sold with 50 megapixels have up to 51.1.
+	// MaxPixels bounds an image. Cameras that are sold with 50 megapixels have up to 51.1.
 	MaxPixels = 52_000_000
 	// MaxSide bounds its width and height. Browsers draw no more.
 	MaxSide = 32_767
@@ -27,10 +27,10 @@ const (
 	// maxSegments bounds the segments or chunks of a file. A PNG has one for each 8 KiB.
 	maxSegments = 1 << 16
 
-	// DefaultMemoryBytes is enough for the usual kinds of pictures with MaxPixels. The dearest,
+	// DefaultMemoryBytes is enough for the usual kinds of images with MaxPixels. The dearest,
 	// such as a progressive JPEG with full colour, need 15 bytes a pixel and stop at about 30 million.
 	DefaultMemoryBytes = 512 << 20
-	// A picture is costly if it needs more memory than a photo of 16 megapixels, or more passes over a pixel
+	// An image is costly if it needs more memory than a photo of 16 megapixels, or more passes over a pixel
 	// than a progressive JPEG of 12.
 	costlyBytes  = 100 << 20
 	costlyPasses = 130_000_000
@@ -42,21 +42,21 @@ const (
 var (
 	// ErrNotImage says that a file is no JPEG, PNG, GIF or WebP, or a broken or truncated one.
 	ErrNotImage = errors.New("the file is not a picture")
-	// ErrTooManyPixels says that showing a picture would take too much memory or time.
+	// ErrTooManyPixels says that showing an image would take too much memory or time.
 	ErrTooManyPixels = errors.New("the picture is too large")
-	// ErrBusy says that too many pictures are waiting. The same call may succeed later.
+	// ErrBusy says that too many images are waiting. The same call may succeed later.
 	ErrBusy = errors.New("too many pictures are waiting")
 )
 
 // ImageInfo describes the output of Cleaner.Image. The thumbnails of an animation show its first
 // frame.
 type ImageInfo struct {
-	// Width and Height are in pixels, as the picture is shown, after its orientation.
+	// Width and Height are in pixels, as the image is shown, after its orientation.
 	Width, Height int
-	// The picture, the medium and the small thumbnail follow each other in this order. One that
+	// The image, the medium and the small thumbnail follow each other in this order. One that
 	// would not be clearly smaller than the one before it has 0 bytes, unless that has very many pixels.
 	Bytes, MediumBytes, SmallBytes int64
-	// ThumbnailType is image/jpeg, or image/png if the picture has transparency.
+	// ThumbnailType is image/jpeg, or image/png if the image has transparency.
 	ThumbnailType string
 	// Blur is a ThumbHash of at most 25 bytes.
 	Blur []byte
@@ -64,8 +64,8 @@ type ImageInfo struct {
 	HeldUp time.Duration
 }
 
-// Image writes to dst the picture in src without its metadata, and then its thumbnails. The same
-// src always gives the same bytes. Nothing is written if the picture is refused. An error of src,
+// Image writes to dst the image in src without its metadata, and then its thumbnails. The same
+// src always gives the same bytes. Nothing is written if the image is refused. An error of src,
 // dst or ctx is returned as such, and never as ErrNotImage.
 func (c *Cleaner) Image(ctx context.Context, dst io.Writer, src io.ReaderAt, size int64) (info ImageInfo, err error) {
 	in := &source{ctx: ctx, r: src, size: size}
@@ -108,14 +108,14 @@ type parsedImage struct {
 	segments    int
 	passes      int // over its pixels, if there are several
 
-	clean splicedFile // the picture without metadata
-	// finish completes clean, if that takes time or memory for which the picture has to wait. It runs before decode.
+	clean splicedFile // the image without metadata
+	// finish completes clean, if that takes time or memory for which the image has to wait. It runs before decode.
 	finish func() error
 
 	decode       func(io.Reader) (image.Image, error)
 	decoderBytes int64        // the most that finish and decode allocate
 	still        *splicedFile // what decode reads
-	origin       image.Point  // where its result is in the picture
+	origin       image.Point  // where its result is in the image
 	coarse       bool         // its result has only the average of each 8 × 8 pixels
 }
 
@@ -197,7 +197,7 @@ func (p *parsedImage) firstFrame(in *source) (first image.Image, err error) {
 	return p.decode(file)
 }
 
-// readChunkBytes is less than the shortest pass over a large picture.
+// readChunkBytes is less than the shortest pass over a large image.
 const readChunkBytes = 32
 
 // chunkReader feeds a decoder a few bytes at a time, so that it yields its core even between passes

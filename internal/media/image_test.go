@@ -90,7 +90,7 @@ func TestImage_StripsOnlyMetadata(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			plain, got := pair[0], clean(t, pair[1])
 			if !bytes.Equal(got.image, plain) {
-				t.Errorf("the picture has %d bytes, want the %d that it had before it got metadata", len(got.image), len(plain))
+				t.Errorf("the image has %d bytes, want the %d that it had before it got metadata", len(got.image), len(plain))
 			}
 			if bytes.Contains(slices.Concat(got.image, got.medium, got.small), []byte(canary)) {
 				t.Error("metadata is left")
@@ -130,7 +130,7 @@ func TestImage_KeepsOrientation(t *testing.T) {
 					t.Errorf("size = %d × %d, want tall: %t", got.Width, got.Height, tall)
 				}
 				if bytes.Contains(got.image, minimalExif(orientation)) != (want != upright) || bytes.Contains(got.image, []byte(canary)) {
-					t.Error("the picture must have an orientation if it is turned, and nothing else")
+					t.Error("the image must have an orientation if it is turned, and nothing else")
 				}
 				decode(t, got.image)
 				wantQuarters(t, shown(t, got.image), got.Width, got.Height, want)
@@ -519,7 +519,7 @@ func TestScheduler_WaitingImageHoldsNoProfile(t *testing.T) {
 	}
 }
 
-// 128 MiB is what a server with 512 MiB has for pictures.
+// 128 MiB is what a server with 512 MiB has for images.
 func TestScheduler_SmallServerAcceptsOrdinaryPhotos(t *testing.T) {
 	for long := MediumSide; long <= 4096; long += 32 {
 		for _, size := range []image.Point{{long, long}, {long, long * 3 / 4}, {long * 9 / 16, long}} {

@@ -146,7 +146,7 @@ func (p *jpegParser) segment(marker byte, data []byte, from, to int64) error {
 	return nil
 }
 
-// frame reads the size of the picture and of its components.
+// frame reads the size of the image and of its components.
 func (p *jpegParser) frame(data []byte, progressive bool) error {
 	if len(data) < 9 || len(data) != 6+3*int(data[5]) {
 		return errors.New("its header has a wrong length")

@@ -89,7 +89,7 @@ func (p *parsedImage) pngHeader(head []byte) error {
 		p.decoderBytes *= 4
 	}
 	if interlaced {
-		p.decoderBytes *= 2 // Each pass is a picture of its own at first.
+		p.decoderBytes *= 2 // Each pass is an image of its own at first.
 	}
 	return nil
 }
@@ -102,8 +102,8 @@ func (p *parsedImage) pngFrame(control []byte) error {
 	return p.countFrame(field(12), field(16), field(4), field(8))
 }
 
-// repackProfile adds the profile in a chunk iCCP to the clean picture, unless it is broken: browsers show such
-// a picture without it. A few KiB can unpack to maxProfileBytes, so they are never in memory at once.
+// repackProfile adds the profile in a chunk iCCP to the clean image, unless it is broken: browsers show such
+// an image without it. A few KiB can unpack to maxProfileBytes, so they are never in memory at once.
 func (p *parsedImage) repackProfile(chunk *io.SectionReader) error {
 	const mostNameBytes = 79
 	name, _, _ := bytes.Cut(readUpTo(chunk, 0, chunk.Size(), mostNameBytes+2), []byte{0, 0}) // It is dropped.

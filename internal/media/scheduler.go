@@ -14,27 +14,27 @@ import (
 )
 
 const (
-	// maxWaiting bounds the pictures that wait for their turn, and maxWait how long each does.
+	// maxWaiting bounds the images that wait for their turn, and maxWait how long each does.
 	maxWaiting = 256
 	maxWait    = 30 * time.Second
 	// sparePart is the divisor of the memory for the spare part: by default enough for a photo of 12 megapixels, which takes 70 MiB.
 	sparePart = 6
-	// The size of a picture does not say how long it takes: one pixel can come in millions of empty blocks. So after each
+	// The size of an image does not say how long it takes: one pixel can come in millions of empty blocks. So after each
 	// slice a decoder lets those have the core who wait for it, after usualWork it counts as costly, and after maxWork it is given up.
 	// A photo takes about one slice.
 	slice     = 250 * time.Millisecond
 	longSlice = 4 * slice
 	usualWork = 2 * time.Second
 	maxWork   = 15 * time.Second
-	// holdUpPart is the divisor of the time in which large pictures may hold up photos, after usualWork at once.
+	// holdUpPart is the divisor of the time in which large images may hold up photos, after usualWork at once.
 	holdUpPart = 10
 )
 
-// Cleaner bounds what all pictures and films use together, so a server has one. The zero value works.
+// Cleaner bounds what all images and videos use together, so a server has one. The zero value works.
 type Cleaner struct {
-	// Cores is the number of pictures that are worked on at once. The default is half of the cores.
+	// Cores is the number of images that are worked on at once. The default is half of the cores.
 	Cores int
-	// MemoryBytes bounds what they allocate, which the collector frees in its own time. A picture
+	// MemoryBytes bounds what they allocate, which the collector frees in its own time. An image
 	// that needs more on its own is too large. The default is DefaultMemoryBytes. So that one which
 	// needs all of it holds up no photos, these can have a spare part on top.
 	MemoryBytes int64
@@ -51,8 +51,8 @@ type Cleaner struct {
 // lease holds the memory and the core that a Cleaner has granted to one file.
 type lease struct {
 	cleaner *Cleaner
-	large   bool    // It leaves no memory for the largest picture that is not costly.
-	patient bool    // It is never given up: the time of a film is mostly that of the disk.
+	large   bool    // It leaves no memory for the largest image that is not costly.
+	patient bool    // It is never given up: the time of a video is mostly that of the disk.
 	claims  []claim // The core is the last, so whoever has one waits for nothing else.
 	since   time.Time
 	worked  time.Duration // Before since.

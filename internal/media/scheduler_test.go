@@ -21,12 +21,12 @@ func TestScheduler_HighlyCompressedImageIsCostly(t *testing.T) {
 		must(t, err)
 		defer turn.release()
 		if _, err := c.Image(t.Context(), io.Discard, bytes.NewReader(file), int64(len(file))); !errors.Is(err, ErrBusy) {
-			t.Errorf("%d bytes get %v, want to wait for the costly picture", len(file), err)
+			t.Errorf("%d bytes get %v, want to wait for the costly image", len(file), err)
 		}
 	})
 }
 
-// slowFile stands for a picture whose bytes keep a decoder busy, such as a PNG with millions of empty blocks.
+// slowFile stands for an image whose bytes keep a decoder busy, such as a PNG with millions of empty blocks.
 type slowFile struct {
 	*bytes.Reader
 	each time.Duration // for 64 KiB
@@ -50,7 +50,7 @@ func TestScheduler_BusyDecoderBlocksNoOther(t *testing.T) {
 		time.Sleep(walked)
 		began := time.Now()
 		if _, err := c.Image(t.Context(), io.Discard, bytes.NewReader(small), int64(len(small))); err != nil || time.Since(began) > 2*time.Second {
-			t.Errorf("a small picture gets %v after %v", err, time.Since(began))
+			t.Errorf("a small image gets %v after %v", err, time.Since(began))
 		}
 		if err := <-ended; !errors.Is(err, ErrTooManyPixels) {
 			t.Errorf("the slow one gets %v, want to be given up", err)
@@ -169,7 +169,7 @@ func TestScheduler_CompensatesPhotosForUnsharedTime(t *testing.T) {
 
 func always() bool { return true }
 
-// For a picture with a palette, this takes ten times as long as the decoding.
+// For an image with a palette, this takes ten times as long as the decoding.
 func TestScheduler_ThumbnailYieldsAfterEachRow(t *testing.T) {
 	m, asked := image.NewGray(image.Rect(0, 0, 640, 640)), 0
 	shrink(m, m.Rect, SmallSide, func() bool { asked++; return asked < 100 })

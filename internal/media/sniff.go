@@ -63,11 +63,11 @@ func imageType(head []byte) string {
 	return ""
 }
 
-// stillBrands mark HEIC, AVIF and Canon's raw pictures, which are made of the same boxes as films. Makers
-// invent brands for films, so all others count as one.
+// stillBrands mark HEIC, AVIF and Canon's raw images, which are made of the same boxes as videos. Makers
+// invent brands for videos, so all others count as one.
 var stillBrands = []string{"mif1", "msf1", "heic", "heix", "hevc", "avif", "avis", "crx "}
 
-// videoBrand returns the main brand of a film, or "" for any other file.
+// videoBrand returns the main brand of a video, or "" for any other file.
 func videoBrand(head []byte) string {
 	if !hasAt(head, 4, "ftyp") || len(head) < 12 || slices.Contains(stillBrands, string(head[8:12])) {
 		return ""
@@ -96,7 +96,7 @@ func sniffMP4(f io.ReaderAt, size int64, head []byte) (Kind, string) {
 	case m.err != nil:
 	case video && brand == "qt  ":
 		return Video, "video/quicktime"
-	case video && brand != "M4A " && brand != "M4B ": // Their video is the pictures of chapters.
+	case video && brand != "M4A " && brand != "M4B ": // Their video is the images of chapters.
 		return Video, "video/mp4"
 	case slices.Contains(handlers, "soun"):
 		return Sound, "audio/mp4"

@@ -24,7 +24,7 @@ var (
 )
 
 // source is a file that remembers why it could not be read, because a decoder reports a failing
-// disk like a broken picture.
+// disk like a broken image.
 type source struct {
 	ctx   context.Context
 	r     io.ReaderAt
@@ -59,7 +59,7 @@ func (s *source) ReadAt(p []byte, at int64) (n int, err error) {
 
 func (s *source) head() []byte { return readUpTo(s, 0, s.size, headBytes) }
 
-// classifyError returns the error for a picture whose walk or decoding has ended with err.
+// classifyError returns the error for an image whose walk or decoding has ended with err.
 func (s *source) classifyError(err error) error {
 	switch {
 	case errors.Is(s.err, ErrTooManyPixels):

@@ -5,7 +5,7 @@ import (
 	"math"
 )
 
-// thumbHash encodes a picture of at most 100 × 100 pixels as https://evanw.github.io/thumbhash/
+// thumbHash encodes an image of at most 100 × 100 pixels as https://evanw.github.io/thumbhash/
 // describes: the strongest waves of its brightness, of two differences of colours, and of its
 // opacity. A test compares it with the results of the npm package thumbhash.
 func thumbHash(m *image.RGBA) []byte {

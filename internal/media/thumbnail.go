@@ -21,11 +21,11 @@ const (
 	thumbnailQuality = 80
 	// A thumbnail is clearly smaller if it has at most this share of the bytes of what it replaces.
 	clearlySmallerPercent = 70
-	// A picture with more than manyPixels gets one whatever its bytes: a chat may show dozens, and browsers decode each pixel. With
+	// An image with more than manyPixels gets one whatever its bytes: a chat may show dozens, and browsers decode each pixel. With
 	// more than finePixels its blocks are hardly seen.
 	manyPixels, finePixels = 4 << 20, 16 << 20
 	// maxThumbnailProfileBytes is enough for the profiles of phones and screens. Thumbnails of their
-	// pictures would be pale without them.
+	// images would be pale without them.
 	maxThumbnailProfileBytes = 8 << 10
 )
 
@@ -70,10 +70,10 @@ func (p *parsedImage) medium(first image.Image, goesOn func() bool) *image.RGBA 
 	return oriented(shrink(first, image.Rectangle{Max: p.size}.Sub(p.origin), MediumSide, goesOn), p.orientation)
 }
 
-// thumbnailMemory returns the most that the thumbnails of a picture allocate.
+// thumbnailMemory returns the most that the thumbnails of an image allocate.
 func thumbnailMemory(size image.Point) int64 {
 	const (
-		fixed = 4 << 20 // buffers of decoders, encoders and the scaler, and the smallest pictures
+		fixed = 4 << 20 // buffers of decoders, encoders and the scaler, and the smallest images
 		// The medium thumbnail exists unturned and turned, and as a file in growing buffers.
 		perMediumPixel = 4 + 4 + 24
 	)
@@ -89,7 +89,7 @@ func thumbnailMemory(size image.Point) int64 {
 	return total + perMediumPixel*int64(medium.X*medium.Y)
 }
 
-// fit returns the size at which a picture fits in a square. It never enlarges.
+// fit returns the size at which an image fits in a square. It never enlarges.
 func fit(size image.Point, side int) image.Point {
 	long := max(size.X, size.Y)
 	if long <= side {

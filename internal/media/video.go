@@ -12,19 +12,19 @@ import (
 	"time"
 )
 
-// maxSamples bounds the samples of metadata in a film: an hour at 200 a second.
+// maxSamples bounds the samples of metadata in a video: an hour at 200 a second.
 const (
 	maxSamples = 720_000
-	// videoMemoryBytes is what a film with so many samples and with maxBoxes takes.
+	// videoMemoryBytes is what a video with so many samples and with maxBoxes takes.
 	videoMemoryBytes = 96 << 20
-	// A film with more than one in usualShare of either is costly.
+	// A video with more than one in usualShare of either is costly.
 	usualShare = 32
 )
 
 // ErrNotVideo says that a file begins like an MP4 but is broken, or has too many parts to clean.
 var ErrNotVideo = errors.New("the file is not a film")
 
-// videoBoxes lists, for each box that is entered, the children that are needed to play a film. All
+// videoBoxes lists, for each box that is entered, the children that are needed to play a video. All
 // others are blanked: udta, meta and uuid, which have places, devices and XMP, what makers invent,
 // and free space, which may have old metadata. The file itself has the empty name.
 var videoBoxes = map[string][]string{
@@ -41,7 +41,7 @@ var videoBoxes = map[string][]string{
 	"traf": {"tfhd", "tfdt", "trun", "sbgp", "sgpd", "sdtp", "subs"},
 }
 
-// playedHandlers mark the tracks with pictures and sound. All others count as metadata: action cameras, drones and phones
+// playedHandlers mark the tracks with images and sound. All others count as metadata: action cameras, drones and phones
 // record there where they are, also as subtitles.
 var playedHandlers = []string{"vide", "soun", "auxv"}
 
@@ -49,7 +49,7 @@ var playedHandlers = []string{"vide", "soun", "auxv"}
 // times of recording, and the samples of tracks with metadata. The
 // file keeps its size. It is left as it is if it has another format, or if the error is ErrNotVideo.
 // A second call changes nothing, or finishes the work of an interrupted one. The caller syncs f.
-// It returns for how long it has had a core, also after an error. A real film needs a few milliseconds.
+// It returns for how long it has had a core, also after an error. A real video needs a few milliseconds.
 func (c *Cleaner) Video(ctx context.Context, f *os.File) (worked time.Duration, err error) {
 	if worked, err = c.cleanVideo(ctx, f, usualShare); !errors.Is(err, ErrNotVideo) {
 		return worked, err
@@ -58,7 +58,7 @@ func (c *Cleaner) Video(ctx context.Context, f *os.File) (worked time.Duration, 
 	return worked + more, err
 }
 
-// cleanVideo cleans a film that has at most a share of the most boxes and samples.
+// cleanVideo cleans a video that has at most a share of the most boxes and samples.
 func (c *Cleaner) cleanVideo(ctx context.Context, f *os.File, share int) (worked time.Duration, err error) {
 	turn, err := c.newLease(ctx, min(videoMemoryBytes/int64(share), c.budget()), share == 1)
 	if err != nil {
@@ -246,7 +246,7 @@ func (p *videoParser) write(f *os.File) error {
 	return p.overwrite(f, zeros, func(b []byte) { clear(b) })
 }
 
-// overwrite changes spans of at most bufferBytes. Those that are close share a read and a write, so the work depends on the size of the film,
+// overwrite changes spans of at most bufferBytes. Those that are close share a read and a write, so the work depends on the size of the video,
 // not on its number of samples. What is right already is not written, so that a clean file stays untouched.
 func (p *videoParser) overwrite(f *os.File, spans []span, change func([]byte)) error {
 	slices.SortFunc(spans, func(a, b span) int { return cmp.Compare(a.from, b.from) })

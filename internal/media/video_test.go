@@ -50,7 +50,7 @@ func TestSniff_RecognizesOnlySafeTypes(t *testing.T) {
 		{"HTML with a tag of MP3", []byte("ID3\x04\x00\x00\x00\x00\x00\x00<script>alert(1)</script>"), Document, ""},
 		{"UTF-16", []byte("\xff\xfe" + strings.Repeat("a\x00", 2000)), Document, ""},
 		{"one header of MP3", []byte("\xff\xfb\x90\x00" + strings.Repeat("a", 2000)), Document, ""},
-		{"Ogg with a film", bytes.Replace(sample(t, "voice.opus"), []byte("OpusHead"), []byte("\x80theora\x03"), 1), Document, ""},
+		{"Ogg with a video", bytes.Replace(sample(t, "voice.opus"), []byte("OpusHead"), []byte("\x80theora\x03"), 1), Document, ""},
 		{"AVI", []byte("RIFF\x00\x00\x00\x00AVI LIST"), Document, ""},
 		{"PDF", []byte("%PDF-1.7\n"), Document, ""},
 	} {
@@ -211,7 +211,7 @@ func FuzzSniffAndVideo(f *testing.F) {
 	})
 }
 
-// BenchmarkVideo shows that the samples of a film of 200 MB are not read.
+// BenchmarkVideo shows that the samples of a video of 200 MB are not read.
 func BenchmarkVideo(b *testing.B) {
 	const size = 200 << 20
 	f, err := os.Create(filepath.Join(b.TempDir(), "video"))
@@ -222,7 +222,7 @@ func BenchmarkVideo(b *testing.B) {
 	for b.Loop() {
 		_, err := f.WriteAt(head, 0)
 		if kind, _ := Sniff(f, size); kind != Video {
-			b.Fatal("it is no film")
+			b.Fatal("it is no video")
 		}
 		must(b, err)
 		_, err = new(Cleaner).Video(context.Background(), f)
@@ -281,7 +281,7 @@ func TestVideo_BatchesIOForTinySamples(t *testing.T) {
 	before := writes()
 	got, err := cleanVideo(t, []byte(fileType+atom("mdat", strings.Repeat("xy", samples))+movie))
 	if n := writes() - before; err != nil || n > samples/100 || string(got) != fileType+atom("mdat", strings.Repeat("\x00y", samples))+movie {
-		t.Errorf("the film took %d writes (%v), or is not what it should be; want a few", n, err)
+		t.Errorf("the video took %d writes (%v), or is not what it should be; want a few", n, err)
 	}
 }
 

@@ -56,7 +56,7 @@ func (s Stats) notices() (all []Notice) {
 	return all
 }
 
-// fileTroubles are the problems with files that only the operator can mend.
+// fileTroubles are the problems with files that only the operator can repair.
 var fileTroubles = []struct{ problem, what, why, page string }{
 	{"store_down", "Files could not be stored or read", "The folder or the bucket has failed. The log says why.", "log"},
 	{"disk_full", "Uploads were refused: the disk is nearly full", "Make room on the disk of files.dir.", "storage"},

@@ -247,7 +247,7 @@ func (o Operator) Cluster(req httpapi.ClusterRequest) (answer any, err error) {
 // they run on the leader.
 type localSubmitter struct{ *cluster.Node }
 
-// Submit implements inward.Submitter.
+// Submit implements invoke.Submitter.
 func (s localSubmitter) Submit(c *entity.Call, done func(entity.Result)) { s.SubmitLocal(c, done) }
 
 // Recover makes the data folder of a stopped node a cluster of one, if agree returns nil.

@@ -45,7 +45,7 @@ func otherDescriptors(c config.Config) (n int) {
 	return n + transferDescriptors(c) + c.HTTP.MaxConns + httpapi.InternalConns + webhooks.MaxConnections + push.MaxConnections + storage.DefaultMaxOpenFiles + indexFiles + spareFiles
 }
 
-// transferDescriptors returns how many file descriptors the depot may need.
+// transferDescriptors returns how many file descriptors the file service may need.
 func transferDescriptors(c config.Config) (n int) {
 	for _, t := range c.Tenants {
 		if t.Scanner.URL != "" {

@@ -100,7 +100,7 @@ func (n *Node) requireBucket(registry *entity.Registry, store objects.Store) err
 		"If they are lost for good, put any file there with the name %s", files.Name(0, strings.Repeat("0", 32)))
 }
 
-// stored reports whether the shelves have objects, and whether they have ever had one.
+// stored reports whether the blob indexes have objects, and whether they have ever had one.
 func (n *Node) stored(registry *entity.Registry) (has, ever bool) {
 	rows := n.DB.Snapshot()
 	defer rows.Close()                     //nolint:errcheck // A view that was only read has no error.
@@ -113,10 +113,10 @@ func (n *Node) stored(registry *entity.Registry) (has, ever bool) {
 	return has, ever
 }
 
-// cleanupInterval is how often deletions are tried that the follower has given up, or has not come to yet.
+// cleanupInterval is how often deletions are tried that the consumer has given up, or has not come to yet.
 const cleanupInterval = time.Hour
 
-// cleanUpFiles deletes the bytes that no follower will, until the node is stopped.
+// cleanUpFiles deletes the bytes that no consumer will, until the node is stopped.
 func (n *Node) cleanUpFiles() {
 	if !n.Host.Clustered() { // Otherwise syncWithPeers does it, when the rows are up to date.
 		if err := n.Files.DeleteStaleUploads(n.unfinishedUploads); err != nil && n.checkRunning() == nil {
@@ -143,7 +143,7 @@ func (n *Node) unfinishedUploads(keep func(name string)) error {
 	}), rows.Close())
 }
 
-// deleteDiscarded goes on until the shelves of a tenant have nothing to delete, or to the end of a round in which something has failed.
+// deleteDiscarded goes on until the blob indexes of a tenant have nothing to delete, or to the end of a round in which something has failed.
 func (n *Node) deleteDiscarded(tenant string) error {
 	t, _ := n.Host.Tenant(tenant) // All tenants got one at the start.
 	for n.Host.Leading() != nil {
@@ -163,14 +163,14 @@ func (n *Node) deleteDiscarded(tenant string) error {
 	return nil
 }
 
-// A backend runs the calls of clients, and shows the depot the uploads that they begin without it.
+// A backend runs the calls of clients, and shows the file service the uploads that they begin without it.
 type backend struct {
 	*cluster.Node
 	submit      func(*entity.Call, func(entity.Result))
 	fileService *files.Service
 }
 
-// Submit implements session.Backend and inward.Submitter.
+// Submit implements session.Backend and invoke.Submitter.
 func (b backend) Submit(c *entity.Call, done func(entity.Result)) {
 	req, begins := c.Req.(*pb.BeginFileRequest)
 	if !begins {

@@ -351,7 +351,7 @@ func (n *Node) verifier() (*auth.Verifier, error) {
 	return v, err
 }
 
-// consumers returns all followers of the journal, by name.
+// consumers returns all consumers of the journal, by name.
 func (n *Node) consumers() map[string]host.Consumer {
 	all := map[string]host.Consumer{webhooks.ConsumerName: n.Webhooks, push.ConsumerName: n.push, assistants.ConsumerName: n.assistants}
 	for name, f := range n.Files.Consumers() {

@@ -23,7 +23,7 @@ func (n *Node) borrowsFiles() bool {
 	return n.Config.Rehearsal && (n.Config.Files.Dir != "" || n.Config.Files.S3.Set())
 }
 
-// isolateRehearsal replaces all followers but those that are known to stay in the data folder.
+// isolateRehearsal replaces all consumers but those that are known to stay in the data folder.
 func (n *Node) isolateRehearsal(all map[string]host.Consumer) {
 	n.Log.Warn(datadir.RehearsalNote)
 	for name := range all {

@@ -110,7 +110,7 @@ func reloadableNode(t *testing.T, text string) (n *Node, log *logBuffer, file st
 	return n, log, file
 }
 
-// A stolen key is taken out of its file: nobody comes in by it, at neither door and
+// A stolen key is taken out of its file: nobody comes in by it, at neither transport and
 // with no token that is remembered, and who is in by it is out.
 func TestReload_DropsRemovedKey(t *testing.T) {
 	keys, jwks := newIssuer(t, "kept", "stolen", "new"), filepath.Join(t.TempDir(), "jwks.json")

@@ -24,7 +24,7 @@ func (n *Node) openSignIn() error {
 	return nil
 }
 
-// setAccounts gives the Desk the settings and the keys of the tenants that have had accounts since the
+// setAccounts gives the sign-in service the settings and the keys of the tenants that have had accounts since the
 // start.
 func (n *Node) setAccounts(cfg config.Config) error {
 	var errs []error

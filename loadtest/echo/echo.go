@@ -62,7 +62,7 @@ type server struct {
 	pairs map[uint32]*pair
 }
 
-// A pair is the connections of two users. A seat is nil until its user has connected.
+// A pair is the connections of two users. A connection is nil until its user has connected.
 type pair struct{ conns [2]*userConn }
 
 // userConn is the connection of one user of a pair.

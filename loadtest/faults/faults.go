@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A fault breaks something, waits, and mends it.
+// A fault breaks something, waits, and repairs it.
 type fault struct {
 	name   string
 	weight int // those that take long are rare

@@ -116,7 +116,7 @@ func (tb *testbed) awaitHealthy() (leader *node) {
 	return leader
 }
 
-// compare does what `kith cluster check` does. It also looks for a loss that nodes mend by themselves, but slowly.
+// compare does what `kith cluster check` does. It also looks for a loss that nodes repair by themselves, but slowly.
 func (tb *testbed) compare() error {
 	var c cluster.ComparisonResult
 	tb.await("a comparison of all stores", func() bool {

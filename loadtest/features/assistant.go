@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// AssistantName is the assistant that the server of such a load must have, with the stand-in as its model.
+	// AssistantName is the assistant that the server of such a load must have, with the fake model as its model.
 	AssistantName = "load"
 	// MaxPieces bounds the pieces of an answer, so that its message has all of it.
 	MaxPieces = 800
@@ -256,7 +256,7 @@ func (l *assistantLoad) close() {
 	}
 }
 
-// counted returns what the stand-in answers to "count to n".
+// counted returns what the fake model answers to "count to n".
 func counted(n int) string {
 	text := []byte(fake.Preface)
 	for i := range n {
@@ -322,7 +322,7 @@ func (a *asker) await(ctx context.Context, timeout time.Duration, ending pb.Gene
 }
 
 // check returns the text of an answer that has ended as one labelled message, in which each piece stands at its offset, once
-// and in order. A gap is counted and is no fault, because signals may be lost. The stand-in's texts are ASCII, so offsets count bytes.
+// and in order. A gap is counted and is no fault, because signals may be lost. The fake model's texts are ASCII, so offsets count bytes.
 func (s answerStream) check(question uint64, ending pb.Generated_Ending) (text string, gaps int, _ error) {
 	if len(s.messages) != 1 || s.ends != 1 {
 		return "", 0, fmt.Errorf("the answer has %d messages and has ended %d times", len(s.messages), s.ends)

@@ -106,7 +106,7 @@ func Files(ctx context.Context, s *loadtest.Server, p loadtest.Plan) (*loadtest.
 	return r, err
 }
 
-// connectPair connects the nth couple and opens its conversation.
+// connectPair connects the nth pair and opens its conversation.
 func (l *filesLoad) connectPair(ctx context.Context, n int) (err error) {
 	c := &userPair{arrived: make(chan *pb.Event, 1)}
 	l.pairs = append(l.pairs, c)
@@ -172,7 +172,7 @@ func (l *filesLoad) fill(ctx context.Context) error {
 // number returns one that no other file has, also of earlier runs: the server stores equal files once.
 func (l *filesLoad) number() uint64 { return uint64(l.run)<<32 + l.next.Add(1) }
 
-// round lets couples begin files for some time, and waits for the last ones.
+// round lets pairs begin files for some time, and waits for the last ones.
 func (l *filesLoad) round(ctx context.Context, what string, d time.Duration, pairs []*userPair) (r *round, err error) {
 	histogram := func() *hdrhistogram.Histogram { return hdrhistogram.New(1, longestTransfer.Microseconds(), 3) }
 	r = &round{upload: histogram(), download: histogram(), text: histogram()}
@@ -264,7 +264,7 @@ func (l *filesLoad) transfer(ctx context.Context, r *round, c *userPair) error {
 	return nil
 }
 
-// thumbnail fetches what a chat shows of a picture.
+// thumbnail fetches what a chat shows of an image.
 func (l *filesLoad) thumbnail(ctx context.Context, c *userPair, place string) error {
 	body, err := client.Fetch(ctx, l.server.HTTP, c.tokens[1], place+"&size=small")
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"kith/loadtest"
 )
 
-// The widths of the pictures of a load, in pixels. The largest has 48 million, as the best phones make them.
+// The widths of the images of a load, in pixels. The largest has 48 million, as the best phones make them.
 const minWidth, maxWidth = 16, 8000
 
 // samples are the files of a load. Each is made from its number, once for the upload and once for the
@@ -21,7 +21,7 @@ const minWidth, maxWidth = 16, 8000
 type samples struct {
 	bytes int64
 	photo []byte // nil: they are documents
-	table int    // where the picture's table of quantization ends
+	table int    // where the image's table of quantization ends
 }
 
 func newSamples(p loadtest.Plan) (*samples, error) {
@@ -31,7 +31,7 @@ func newSamples(p loadtest.Plan) (*samples, error) {
 	case !p.Images:
 		return &samples{bytes: int64(p.Size)}, nil
 	case p.Width < minWidth || p.Width > maxWidth:
-		return nil, fmt.Errorf("a picture cannot be %d pixels wide; it must be from %d to %d", p.Width, minWidth, maxWidth)
+		return nil, fmt.Errorf("an image cannot be %d pixels wide; it must be from %d to %d", p.Width, minWidth, maxWidth)
 	}
 	// A gradient with grain has about as many bytes as a photo.
 	photo := image.NewYCbCr(image.Rect(0, 0, p.Width, p.Width*3/4), image.YCbCrSubsampleRatio420)
@@ -50,7 +50,7 @@ func newSamples(p loadtest.Plan) (*samples, error) {
 	return &samples{bytes: int64(file.Len()), photo: file.Bytes(), table: bytes.Index(file.Bytes(), []byte("\xff\xdb")) + tableEnd}, nil
 }
 
-// open returns a file. A picture has its number in the last values of its table, which the server cannot
+// open returns a file. An image has its number in the last values of its table, which the server cannot
 // remove as it would a comment.
 func (s *samples) open(n uint64) io.Reader {
 	if s.photo == nil {
@@ -60,7 +60,7 @@ func (s *samples) open(n uint64) io.Reader {
 	return io.MultiReader(bytes.NewReader(s.photo[:s.table-len(digits)]), bytes.NewReader(digits), bytes.NewReader(s.photo[s.table:]))
 }
 
-// noise returns bytes that depend only on a number. They begin with it, and so not as a picture or a sound does.
+// noise returns bytes that depend only on a number. They begin with it, and so not as an image or a sound does.
 func noise(n uint64, size int64) io.Reader {
 	var seed [32]byte
 	binary.BigEndian.PutUint64(seed[:], n)

@@ -141,7 +141,7 @@ func bands(phases []result.Phase, seconds float64) (all []plot.Band) {
 
 func isMeasuring(p result.Phase) bool { return p.Name == result.Measuring }
 
-// plottedRange returns the seconds that are plotted: from the phase before the measurement to its end. Signing up a crowd can take far longer.
+// plottedRange returns the seconds that are plotted: from the phase before the measurement to its end. Signing up a population can take far longer.
 func plottedRange(r *result.Result) (begin, end float64) {
 	first := slices.IndexFunc(r.Phases, isMeasuring)
 	if first < 0 {

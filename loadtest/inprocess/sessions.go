@@ -20,7 +20,7 @@ import (
 type fakeTransport struct {
 	hub    *session.Hub
 	tenant entity.Tenant
-	wake   chan struct{} // has room for one: the writer looks at all dirty plugs
+	wake   chan struct{} // has room for one: the writer looks at all dirty connections
 
 	mu    sync.Mutex // guards the field below
 	dirty []*fakeConn
@@ -30,7 +30,7 @@ type fakeTransport struct {
 type fakeConn struct {
 	transport *fakeTransport
 	session   *session.Session
-	commands  int64 // sent so far; only the load's own goroutine for this plug uses it
+	commands  int64 // sent so far; only the load's own goroutine for this connection uses it
 
 	replies, refusals atomic.Int64
 	publications      atomic.Int64 // with a message, or with the news of one

@@ -154,7 +154,7 @@ func (s *Snapshot) family(servers []int) (seconds float64) {
 }
 
 func (s *Snapshot) belongs(pid int, servers []int) bool {
-	for range len(s.processes) { // Ids can be used again during a census, so parents could form a circle.
+	for range len(s.processes) { // Ids can be used again during a snapshot, so parents could form a circle.
 		if pid == 0 {
 			break
 		}

@@ -34,7 +34,7 @@ const (
 	MaxSenders = 1 << (4 * senderDigits)
 )
 
-// NewSigner returns a Seal with a new key.
+// NewSigner returns a Signer with a new key.
 func NewSigner() *Signer { return &Signer{maphash.MakeSeed()} }
 
 // Write writes the sender's nth message into text. It leaves the filler unchanged.

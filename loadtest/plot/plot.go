@@ -45,7 +45,7 @@ const (
 	lineHeight = 18.0
 )
 
-// A canvas is the inside of a picture that is being drawn.
+// A canvas is the inside of an image that is being drawn.
 type canvas struct {
 	bytes.Buffer
 	width float64

@@ -1,9 +1,9 @@
 package simclient
 
-// This file has the open loop: a person sends when a message is due, and not when an earlier one is through.
+// This file has the open loop: a user sends when a message is due, and not when an earlier one is through.
 
 // Due adds a message that should have been written at a time, from which its latency counts. Conversation.Send sends it,
-// unless the person is not connected or has Rules.InFlight messages without an acknowledgement: then it waits.
+// unless the user is not connected or has Rules.InFlight messages without an acknowledgement: then it waits.
 func (u *User) Due(at int64) {
 	u.due = append(u.due, at)
 	u.AddSlots(0)
@@ -27,7 +27,7 @@ func (u *User) GiveUp() (unsent int) {
 	return unsent
 }
 
-// appendDue appends the frames of the messages that are due and may be sent. It does not wait for deliveries, so that people
+// appendDue appends the frames of the messages that are due and may be sent. It does not wait for deliveries, so that users
 // can write to those who are away.
 func (u *User) appendDue(out []byte) ([]byte, error) {
 	c, n := u.conversation, 0

@@ -15,7 +15,7 @@ import (
 // A Codec encodes and decodes one protocol.
 type Codec interface {
 	// Hello returns what a user writes before any command. The server's answer calls
-	// Hearer.Greeted. If Hello returns nil, there is no answer.
+	// Handler.Greeted. If Hello returns nil, there is no answer.
 	Hello(p *User) []byte
 	// Connect, Call and Subscribe return the frames of commands. A position, unless it is nil, asks for all after it.
 	Connect(id uint32, token string, from ...*Position) ([]byte, error)

@@ -9,7 +9,7 @@ import (
 	"kith/actors/entity"
 )
 
-// This file has people who do more than write in one conversation: they have several on one connection, call other methods, and go away.
+// This file has users who do more than write in one conversation: they have several on one connection, call other methods, and go away.
 
 // firstCallID is the command id of the first call that is neither in a script nor a message.
 const firstCallID = 1_000_000
@@ -20,7 +20,7 @@ type call struct {
 	times *hdrhistogram.Histogram
 }
 
-// AddMembership lets the person's connection serve a member of another conversation, which needs no script and no link. Call it before the
+// AddMembership lets the user's connection serve a member of another conversation, which needs no script and no link. Call it before the
 // first message.
 func (u *User) AddMembership(membership *User) {
 	if u.memberships == nil {
@@ -29,7 +29,7 @@ func (u *User) AddMembership(membership *User) {
 	u.memberships, membership.host = append(u.memberships, membership), u
 }
 
-// Memberships returns the person in each of their conversations, beginning with themselves.
+// Memberships returns the user in each of their conversations, beginning with themselves.
 func (u *User) Memberships() []*User {
 	if u.memberships == nil {
 		return []*User{u}
@@ -37,7 +37,7 @@ func (u *User) Memberships() []*User {
 	return u.memberships
 }
 
-// Host returns the person whose connection this one uses.
+// Host returns the user whose connection this one uses.
 func (u *User) Host() *User {
 	if u.host != nil {
 		return u.host
@@ -45,7 +45,7 @@ func (u *User) Host() *User {
 	return u
 }
 
-// membershipOf returns the person in the conversation with a channel, or nil.
+// membershipOf returns the user in the conversation with a channel, or nil.
 func (u *User) membershipOf(channel []byte) *User {
 	if string(channel) == u.conversation.channel {
 		return u
@@ -58,7 +58,7 @@ func (u *User) membershipOf(channel []byte) *User {
 	return nil
 }
 
-// Send is Conversation.Send for all of the person's conversations.
+// Send is Conversation.Send for all of the user's conversations.
 func (u *User) Send() error {
 	if u.memberships == nil {
 		return u.conversation.Send()
@@ -71,10 +71,10 @@ func (u *User) Send() error {
 	return nil
 }
 
-// Seq returns that of the last event which the person has of their conversation.
+// Seq returns that of the last event which the user has of their conversation.
 func (u *User) Seq() uint64 { return max(u.seq, u.Host().first[u.conversation.channel].Seq) }
 
-// Positions returns how far the person has received each channel, as an SDK sends it when it connects again.
+// Positions returns how far the user has received each channel, as an SDK sends it when it connects again.
 func (u *User) Positions() (all []*Position) {
 	for _, at := range u.first {
 		if membership := u.membershipOf([]byte(at.Channel)); membership != nil {
@@ -85,7 +85,7 @@ func (u *User) Positions() (all []*Position) {
 	return all
 }
 
-// Call calls a method on the connection of a person who is ready. The time from due until the reply goes into a histogram.
+// Call calls a method on the connection of a user who is ready. The time from due until the reply goes into a histogram.
 func (u *User) Call(method string, req entity.Message, due int64, times *hdrhistogram.Histogram) error {
 	id := firstCallID + u.called%(FirstID-firstCallID)
 	frame, err := u.Codec().Call(id, method, req)
@@ -102,7 +102,7 @@ func (u *User) Call(method string, req entity.Message, due int64, times *hdrhist
 	return nil
 }
 
-// Busy reports whether the person waits for the answer to a command, or has a message to send.
+// Busy reports whether the user waits for the answer to a command, or has a message to send.
 func (u *User) Busy() bool {
 	return !u.Ready() || len(u.calls) > 0 || slices.ContainsFunc(u.Memberships(), func(s *User) bool { return s.unacked > 0 || len(s.due) > 0 })
 }
@@ -125,7 +125,7 @@ func (u *User) resume() {
 	u.away = false
 }
 
-// CaughtUp reports whether the person is ready, and has all that anybody had when they came back.
+// CaughtUp reports whether the user is ready, and has all that anybody had when they came back.
 func (u *User) CaughtUp() bool {
 	return u.Ready() && !slices.ContainsFunc(u.Memberships(), func(s *User) bool { return s.Seq() < s.missed })
 }

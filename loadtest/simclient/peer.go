@@ -5,7 +5,7 @@ package simclient
 type PeerProtocol interface {
 	// Hello returns what the client writes first. It is called again if the server has dropped the login.
 	Hello() []byte
-	// AppendMessage appends the frame of the person's nth message. They are numbered from 0.
+	// AppendMessage appends the frame of the user's nth message. They are numbered from 0.
 	AppendMessage(dst []byte, n uint64, text []byte) []byte
 	// Read reads the first frame of b. n is 0 if b does not hold a whole frame.
 	Read(b []byte, e PeerHandler) (n int, err error)
@@ -16,15 +16,15 @@ type PeerProtocol interface {
 type PeerHandler interface {
 	// Send writes to the server, in one write with all else that is said during this read.
 	Send(b []byte)
-	// Ready is called once, when the person is signed in and will receive their conversation.
+	// Ready is called once, when the user is signed in and will receive their conversation.
 	Ready() error
-	// Acked is called when the server has accepted the person's nth message.
+	// Acked is called when the server has accepted the user's nth message.
 	Acked(n uint64) error
 	// Received is called for each message that arrives.
 	Received(text []byte) error
 }
 
-// UseProtocol makes the person use a foreign protocol instead of the codec and the script. hearOwn says whether the senders of their
+// UseProtocol makes the user use a foreign protocol instead of the codec and the script. hearOwn says whether the senders of their
 // conversation receive their own messages. Few servers number the messages of a conversation without gaps, so the oracle then
 // demands only the order of each sender.
 func (u *User) UseProtocol(f PeerProtocol, hearOwn bool) {

@@ -10,7 +10,7 @@ import (
 	"kith/actors/entity"
 )
 
-// This file has what a person needs to go on at another node: where they are in their conversation's log, and which of their
+// This file has what a user needs to go on at another node: where they are in their conversation's log, and which of their
 // messages have no answer.
 
 // ErrTryAgain is in the errors after which a client connects again.
@@ -22,7 +22,7 @@ type Position struct {
 	Seq            uint64
 }
 
-// Position returns how far the person has received their conversation, or nil if they have never had it.
+// Position returns how far the user has received their conversation, or nil if they have never had it.
 func (u *User) Position() *Position {
 	at, known := u.Host().first[u.conversation.channel]
 	if !known {
@@ -32,10 +32,10 @@ func (u *User) Position() *Position {
 	return &at
 }
 
-// Recovered reports whether the person has got their conversation back since they lost their connection.
+// Recovered reports whether the user has got their conversation back since they lost their connection.
 func (u *User) Recovered() bool { return u.recovered }
 
-// Disconnected makes the person wait for the next Begin. After their script they repeat the messages that have no answer.
+// Disconnected makes the user wait for the next Begin. After their script they repeat the messages that have no answer.
 func (u *User) Disconnected() {
 	u.Script = slices.DeleteFunc(u.Script, func(s Step) bool { return s.Once })
 	u.greeted, u.answered, u.out = false, 0, u.out[:0]
@@ -54,7 +54,7 @@ func (u *User) resendUnacked() {
 	}
 }
 
-// Subscribed implements Hearer.
+// Subscribed implements Handler.
 func (u *User) Subscribed(at Position, result *protocol.SubscribeResult) error {
 	membership := u.membershipOf([]byte(at.Channel))
 	if membership != nil && result.GetWasRecovering() && !result.Recovered {

@@ -44,8 +44,8 @@ type Config struct {
 	Run       string // eight characters, unique for each run
 	TextBytes int
 	InFlight  int
-	Open      bool // messages come from Person.Due, and none follows by itself
-	Senders   int  // the first people of each conversation send
+	Open      bool // messages come from User.Due, and none follows by itself
+	Senders   int  // the first users of each conversation send
 	Signer    *oracle.Signer
 	Times     *Times // nil if latency is not measured
 
@@ -55,7 +55,7 @@ type Config struct {
 	Acked   func(sent int64) // called for each acknowledgement, with when the message was first sent; may be nil
 }
 
-// A Conversation is a group of people who receive each other's messages.
+// A Conversation is a group of users who receive each other's messages.
 type Conversation struct {
 	Checker *oracle.Checker
 	Users   []*User
@@ -64,12 +64,12 @@ type Conversation struct {
 	number  int    // in this run
 	id      uint64 // at the server; 0 if not known yet
 	channel string
-	free    []*User // people with free slots
+	free    []*User // users with free slots
 	spare   []*User
 	out     []byte
 }
 
-// NewConversation returns the nth conversation of a run, with people of these names.
+// NewConversation returns the nth conversation of a run, with users of these names.
 func NewConversation(r *Config, n int, names []string) *Conversation {
 	c, places := &Conversation{config: r, number: n}, r.InFlight
 	if r.Open {
@@ -104,10 +104,10 @@ func (c *Conversation) ID() uint64 { return c.id }
 // Channel returns the conversation's channel.
 func (c *Conversation) Channel() string { return c.channel }
 
-// Senders returns the people who send.
+// Senders returns the users who send.
 func (c *Conversation) Senders() []*User { return c.Users[:c.config.Senders] }
 
-// Send sends messages for all free slots. All messages of one person leave in one
+// Send sends messages for all free slots. All messages of one user leave in one
 // write.
 func (c *Conversation) Send() error {
 	free := c.free
@@ -134,7 +134,7 @@ type Step struct {
 	Reply func(p *User, data []byte) error
 	// Fine is the code of an error that counts as success. 0 stands for none.
 	Fine uint32
-	// Once leaves it out when the person connects again.
+	// Once leaves it out when the user connects again.
 	Once bool
 }
 
@@ -172,7 +172,7 @@ type User struct {
 	missed      uint64 // the conversation's last seq at that time
 }
 
-// Codec returns the codec that the person uses.
+// Codec returns the codec that the user uses.
 func (u *User) Codec() Codec {
 	if u.peer != nil {
 		return u.peer
@@ -180,17 +180,17 @@ func (u *User) Codec() Codec {
 	return u.conversation.config.Codec
 }
 
-// Conversation returns the person's conversation.
+// Conversation returns the user's conversation.
 func (u *User) Conversation() *Conversation { return u.conversation }
 
-// Channel implements Hearer.
+// Channel implements Handler.
 func (u *User) Channel() string { return u.conversation.channel }
 
-// Member returns the person's number in the conversation. Those below the number of
+// Member returns the user's number in the conversation. Those below the number of
 // senders send.
 func (u *User) Member() int { return u.member }
 
-// Ready reports whether the person's script is done.
+// Ready reports whether the user's script is done.
 func (u *User) Ready() bool {
 	u = u.Host()
 	return u.greeted && u.answered == len(u.Script)
@@ -206,7 +206,7 @@ func (u *User) Begin() error {
 	return u.step()
 }
 
-// TakeOutput returns the person's output. It is valid until the next call of any method.
+// TakeOutput returns the user's output. It is valid until the next call of any method.
 func (u *User) TakeOutput() []byte {
 	b := u.out
 	u.out = u.out[:0]
@@ -261,7 +261,7 @@ func (u *User) fillSlots() error {
 	return nil
 }
 
-// Next returns the frame of the person's next message. It is valid until the next call.
+// Next returns the frame of the user's next message. It is valid until the next call.
 // The conversation's account must have a free place for the message.
 func (u *User) Next(now int64) ([]byte, error) {
 	c := u.conversation
@@ -278,7 +278,7 @@ func (u *User) Next(now int64) ([]byte, error) {
 	return u.message.Numbered(n), nil
 }
 
-// Read processes what the server has written to the person. It returns how many bytes
+// Read processes what the server has written to the user. It returns how many bytes
 // of b were complete frames.
 func (u *User) Read(b []byte) (read int, err error) {
 	u.now = u.conversation.config.Now()
@@ -295,16 +295,16 @@ func (u *User) Read(b []byte) (read int, err error) {
 	return read, nil
 }
 
-// Greeted implements Hearer.
+// Greeted implements Handler.
 func (u *User) Greeted() error {
 	u.greeted = true
 	return u.step()
 }
 
-// Pinged implements Hearer.
+// Pinged implements Handler.
 func (u *User) Pinged() { u.out = append(u.out, u.Codec().Pong()...) }
 
-// Replied implements Hearer.
+// Replied implements Handler.
 func (u *User) Replied(id uint32, data []byte) error {
 	if c, called := u.calls[id]; called {
 		delete(u.calls, id)
@@ -323,7 +323,7 @@ func (u *User) Replied(id uint32, data []byte) error {
 	return u.step()
 }
 
-// Refused implements Hearer.
+// Refused implements Handler.
 func (u *User) Refused(id, code uint32, sentence []byte) error {
 	if int(id) == u.answered+1 && u.answered < len(u.Script) && code != 0 && code == u.Script[u.answered].Fine {
 		u.answered++
@@ -332,7 +332,7 @@ func (u *User) Refused(id, code uint32, sentence []byte) error {
 	return refused(id, code, sentence)
 }
 
-// Acked implements Hearer.
+// Acked implements Handler.
 func (u *User) Acked(id uint32, seq uint64) error {
 	n, now := uint64(id)-FirstID, u.now
 	if memberships := uint64(len(u.memberships)); memberships > 0 {
@@ -352,11 +352,11 @@ func (u *User) Acked(id uint32, seq uint64) error {
 	return nil
 }
 
-// Received implements Hearer.
+// Received implements Handler.
 func (u *User) Received(channel []byte, seq uint64, text []byte) error {
 	if membership := u.membershipOf(channel); membership != nil {
 		membership.heard(seq, text, u.now)
-	} else if at, known := u.first[string(channel)]; known { // The person's own log.
+	} else if at, known := u.first[string(channel)]; known { // The user's own log.
 		at.Seq = seq
 		u.first[at.Channel] = at
 	}

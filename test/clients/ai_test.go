@@ -11,7 +11,7 @@ import (
 	"kith/internal/llm/fake"
 )
 
-// withAssistant starts a server whose assistant is the stand-in. It returns the variables of a program that asks as somebody
+// withAssistant starts a server whose assistant is the fake model. It returns the variables of a program that asks as somebody
 // whose group has a message about a ferry.
 func withAssistant(t *testing.T) (s *server, model *fake.Server, env []string) {
 	requireNode(t)

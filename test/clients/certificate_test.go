@@ -93,7 +93,7 @@ func peerCertificate(host, name string, trusted *x509.CertPool) (*x509.Certifica
 }
 
 // until repeats try until it succeeds, and fails the test with its last error after
-// patience.
+// waitTimeout.
 func until(t *testing.T, try func() error) {
 	t.Helper()
 	err := errors.New("it was not tried")

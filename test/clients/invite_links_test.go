@@ -29,7 +29,7 @@ func TestInviteLink_ConcurrentJoinsRespectLimit(t *testing.T) {
 		token := guest.token(t, "phone")
 		wg.Go(func() {
 			<-begin
-			for range tries { // Whoever finds the door full comes again.
+			for range tries { // Retry while the server is overloaded.
 				var no *refusal
 				if _, err := s.post(token, "Groups.Join", join, asJSON); err == nil {
 					in.Add(1)

@@ -73,7 +73,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// timeoutContext returns a context that ends after patience.
+// timeoutContext returns a context that ends after waitTimeout.
 func timeoutContext(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	t.Cleanup(cancel)
@@ -97,7 +97,7 @@ func (c *condition) change(alter func()) {
 	}
 }
 
-// await waits until is returns true. It returns false after patience.
+// await waits until is returns true. It returns false after waitTimeout.
 func (c *condition) await(is func() bool) bool {
 	deadline := time.NewTimer(waitTimeout)
 	defer deadline.Stop()

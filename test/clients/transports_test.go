@@ -21,7 +21,7 @@ type transport struct {
 	call func(t *testing.T, who *person, method string, req object) (object, error)
 }
 
-// transports returns all of them. A person has one device per door, so that only the doors
+// transports returns all of them. A person has one device per transport, so that only the transports
 // differ.
 func transports() []transport {
 	all := []transport{
@@ -47,9 +47,9 @@ func overHTTP(c codec) func(*testing.T, *person, string, object) (object, error)
 }
 
 // outcome returns the result of a call as text, without values that differ between
-// runs, so that the results of different doors can be compared. For an error it
+// runs, so that the results of different transports can be compared. For an error it
 // contains the code and the sentence, after checking that the numeric code is the right
-// one for the door.
+// one for the transport.
 func outcome(t *testing.T, w *fixture, reply object, err error) string {
 	t.Helper()
 	if err == nil {
@@ -71,7 +71,7 @@ func outcome(t *testing.T, w *fixture, reply object, err error) string {
 		t.Errorf("a refusal has the wrong numbers: %v", r)
 	}
 	if r.Code == "unsupported" {
-		return r.Code // The texts differ: one door has no such method, the other no such path.
+		return r.Code // The texts differ: one transport has no such method, the other no such path.
 	}
 	return r.Code + " " + w.anonymous(r.Detail)
 }
@@ -93,7 +93,7 @@ func newFixture(t *testing.T, s *server) *fixture {
 	w := &fixture{people: map[string]*person{}, seqs: map[string]uint64{}}
 	for i, p := range s.people(plain, roles...) {
 		w.people[roles[i]] = p
-		p.device(t, "desktop", speaksJSON) // Otherwise some doors would show them as online, and others as away.
+		p.device(t, "desktop", speaksJSON) // Otherwise some transports would show them as online, and others as away.
 	}
 	owner, former := w.people["owner"], w.people["former"]
 	w.group = owner.group(t, nil, w.people["admin"], w.people["member"], former)
@@ -278,7 +278,7 @@ var trials = []accessCase{
 	{"Groups.WithdrawRequest", of(nil), "not_found not_found not_found not_found not_found"},
 	{"Groups.Requests", of(nil), "ok ok denied not_found not_found"},
 	{"Groups.Decide", toward("stranger", nil), "not_found not_found denied not_found not_found"},
-	{"Groups.CreateLink", of(object{"max_uses": 100_000}), "too_large too_large too_large not_found not_found"}, // Tokens differ at each door.
+	{"Groups.CreateLink", of(object{"max_uses": 100_000}), "too_large too_large too_large not_found not_found"}, // Tokens differ at each transport.
 	{"Groups.Links", of(nil), "ok ok ok not_found not_found"},
 	{"Groups.RevokeLink", of(object{"link_id": 1}), "not_found not_found not_found not_found not_found"},
 	{"Groups.AdminLog", of(object{"whats": []string{"RESTRICTED"}}), "ok ok denied not_found not_found"},
@@ -353,7 +353,7 @@ func toward(whom string, more object) func(*fixture, string) object {
 	}
 }
 
-// The rules, the replies and the sentences are the same at every door.
+// The rules, the replies and the sentences are the same at every transport.
 func TestTransports_ShareRulesAndReplies(t *testing.T) {
 	t.Parallel()
 	s := defaultServer.node(t)
@@ -379,7 +379,7 @@ func TestTransports_ShareRulesAndReplies(t *testing.T) {
 	}
 }
 
-// compare compares the outcomes at a door with those at the first one.
+// compare compares the outcomes at a transport with those at the first one.
 func compare(t *testing.T, name string, outcomes []string, first *[]string) {
 	t.Helper()
 	if *first == nil {
@@ -387,7 +387,7 @@ func compare(t *testing.T, name string, outcomes []string, first *[]string) {
 	}
 	for i, o := range outcomes {
 		if want := (*first)[i]; o != want {
-			t.Errorf("%s:\n  %s\nthe first door:\n  %s", name, o, want)
+			t.Errorf("%s:\n  %s\nthe first transport:\n  %s", name, o, want)
 		}
 	}
 }
@@ -517,7 +517,7 @@ func methodsOf(t *testing.T, page []byte) map[string][]string {
 	return methods
 }
 
-// A conversation that was written through all doors in turn reads the same at each.
+// A conversation that was written through all transports in turn reads the same at each.
 func TestTransports_ReadSameConversation(t *testing.T) {
 	t.Parallel()
 	s := defaultServer.node(t)
@@ -540,7 +540,7 @@ func TestTransports_ReadSameConversation(t *testing.T) {
 			first = reply
 		}
 		if !reflect.DeepEqual(reply, first) {
-			t.Errorf("%s reads %v, the first door %v", d.name, reply, first)
+			t.Errorf("%s reads %v, the first transport %v", d.name, reply, first)
 		}
 	}
 }

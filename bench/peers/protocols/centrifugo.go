@@ -29,19 +29,19 @@ const (
 // connectID is the id of the first command. Those of the messages follow it.
 const connectID = 1
 
-// Hello implements talk.PeerProtocol.
+// Hello implements simclient.PeerProtocol.
 func (c *Centrifugo) Hello() []byte {
 	return upgrade("/connection/websocket", "Sec-WebSocket-Protocol: centrifuge-protobuf\r\n")
 }
 
-// AppendMessage implements talk.PeerProtocol.
+// AppendMessage implements simclient.PeerProtocol.
 func (c *Centrifugo) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	c.request = protowire.AppendString(protowire.AppendTag(c.request[:0], publishChannel, protowire.BytesType), c.Channel)
 	c.request = protowire.AppendBytes(protowire.AppendTag(c.request, publishData, protowire.BytesType), text)
 	return c.appendCommand(dst, connectID+1+n, commandPublish)
 }
 
-// Read implements talk.PeerProtocol.
+// Read implements simclient.PeerProtocol.
 func (c *Centrifugo) Read(b []byte, e simclient.PeerHandler) (int, error) { return readSocket(c, b, e) }
 
 // appendCommand appends the frame of a command with c.request.

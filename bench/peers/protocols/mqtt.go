@@ -39,7 +39,7 @@ const (
 // packetID returns the id of the nth message. It has two bytes and is never 0.
 func packetID(n uint64) uint16 { return uint16(n%0xFFFF + 1) }
 
-// Hello implements talk.PeerProtocol. The subscription need not wait for the answer to the login.
+// Hello implements simclient.PeerProtocol. The subscription need not wait for the answer to the login.
 func (m *MQTT) Hello() []byte {
 	connect := append(appendString(nil, "MQTT"), mqttVersion, mqttCleanStart, 0, 0) // No pings.
 	connect = appendString(append(connect, 3, mqttReceiveMaximum, 0xFF, 0xFF), m.Name)
@@ -47,13 +47,13 @@ func (m *MQTT) Hello() []byte {
 	return append(packet(mqttConnect, connect), packet(mqttSubscribe, subscribe)...)
 }
 
-// AppendMessage implements talk.PeerProtocol.
+// AppendMessage implements simclient.PeerProtocol.
 func (m *MQTT) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	dst = appendString(appendHead(dst, mqttPublish, 2+len(m.Topic)+2+1+len(text)), m.Topic)
 	return append(append(binary.BigEndian.AppendUint16(dst, packetID(n)), 0), text...) // No properties.
 }
 
-// Read implements talk.PeerProtocol.
+// Read implements simclient.PeerProtocol.
 func (m *MQTT) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	first, body, n := nextPacket(b)
 	if n == 0 {

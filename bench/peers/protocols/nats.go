@@ -27,20 +27,20 @@ const (
 
 var lineEnd = []byte("\r\n")
 
-// Hello implements talk.PeerProtocol.
+// Hello implements simclient.PeerProtocol.
 func (c *NATS) Hello() []byte {
 	return fmt.Appendf(nil, `CONNECT {"verbose":false,"pedantic":false,"protocol":1,"echo":false,"auth_token":%q}`+
 		"\r\nSUB %s %c\r\nSUB r.%s %c\r\nPING\r\n", c.Token, c.Subject, natsMessages, c.Name, natsAnswers)
 }
 
-// AppendMessage implements talk.PeerProtocol.
+// AppendMessage implements simclient.PeerProtocol.
 func (c *NATS) AppendMessage(dst []byte, _ uint64, text []byte) []byte {
 	dst = append(append(append(append(dst, "PUB "...), c.Subject...), " r."...), c.Name...)
 	dst = append(strconv.AppendInt(append(dst, ' '), int64(len(text)), 10), lineEnd...)
 	return append(append(dst, text...), lineEnd...)
 }
 
-// Read implements talk.PeerProtocol.
+// Read implements simclient.PeerProtocol.
 func (c *NATS) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	line, rest, whole := bytes.Cut(b, lineEnd)
 	if !whole {

@@ -20,10 +20,10 @@ type Tinode struct {
 // TinodeHi is the first request on each connection.
 const TinodeHi = `{"hi":{"id":"hi","ver":"0.25"}}`
 
-// Hello implements talk.PeerProtocol.
+// Hello implements simclient.PeerProtocol.
 func (t *Tinode) Hello() []byte { return upgrade("/v0/channels?apikey="+t.APIKey, "") }
 
-// AppendMessage implements talk.PeerProtocol. A sealed text has nothing that must be escaped.
+// AppendMessage implements simclient.PeerProtocol. A sealed text has nothing that must be escaped.
 func (t *Tinode) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	b := strconv.AppendUint(append(t.scratch[:0], `{"pub":{"id":"`...), n, 10)
 	b = append(append(append(b, `","topic":"`...), t.Topic...), `","noecho":true,"content":"`...)
@@ -31,7 +31,7 @@ func (t *Tinode) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	return appendSocketFrame(dst, wire.Text, t.scratch)
 }
 
-// Read implements talk.PeerProtocol.
+// Read implements simclient.PeerProtocol.
 func (t *Tinode) Read(b []byte, e simclient.PeerHandler) (int, error) { return readSocket(t, b, e) }
 
 func (t *Tinode) opened(e simclient.PeerHandler) {

@@ -32,7 +32,7 @@ type socket interface {
 	message(payload []byte, e simclient.PeerHandler) error
 }
 
-// readSocket is talk.PeerProtocol's Read for such a protocol.
+// readSocket is simclient.PeerProtocol's Read for such a protocol.
 func readSocket(s socket, b []byte, e simclient.PeerHandler) (int, error) {
 	if bytes.HasPrefix(b, []byte("H")) { // No frame begins like that.
 		head, _, whole := bytes.Cut(b, []byte("\r\n\r\n"))

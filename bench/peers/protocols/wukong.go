@@ -47,7 +47,7 @@ const (
 	wukongTimeBytes = 8
 )
 
-// Hello implements talk.PeerProtocol.
+// Hello implements simclient.PeerProtocol.
 func (w *WuKong) Hello() []byte {
 	w.senders = map[string]*queue{}
 	const app = 0 // the kind of device
@@ -56,7 +56,7 @@ func (w *WuKong) Hello() []byte {
 	return packet(wukongConnect<<4, body)
 }
 
-// AppendMessage implements talk.PeerProtocol.
+// AppendMessage implements simclient.PeerProtocol.
 func (w *WuKong) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	body := binary.BigEndian.AppendUint32(append(w.scratch[:0], wukongPlain), uint32(n))
 	// The server indexes a message by this string, so it must be unique, like Kith's request id.
@@ -72,7 +72,7 @@ func (w *WuKong) AppendMessage(dst []byte, n uint64, text []byte) []byte {
 	return append(append(appendHead(dst, wukongSend<<4, len(w.scratch)+len(text)), w.scratch...), text...)
 }
 
-// Read implements talk.PeerProtocol.
+// Read implements simclient.PeerProtocol.
 func (w *WuKong) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	first, body, n := nextPacket(b)
 	if n == 0 {

@@ -29,13 +29,13 @@ const (
 	xmppStream = `<stream:stream to='` + XMPPDomain + `' version='1.0' xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams'>`
 )
 
-// Hello implements talk.PeerProtocol.
+// Hello implements simclient.PeerProtocol.
 func (x *XMPP) Hello() []byte {
 	x.signedIn, x.own = false, fmt.Appendf(nil, "from='%s/%s'", x.To, x.Name)
 	return []byte(xmppStream)
 }
 
-// AppendMessage implements talk.PeerProtocol. A sealed text has nothing that must be escaped.
+// AppendMessage implements simclient.PeerProtocol. A sealed text has nothing that must be escaped.
 func (x *XMPP) AppendMessage(dst []byte, _ uint64, text []byte) []byte {
 	dst = append(append(dst, `<message to='`...), x.To...)
 	if x.Room {
@@ -44,7 +44,7 @@ func (x *XMPP) AppendMessage(dst []byte, _ uint64, text []byte) []byte {
 	return append(append(append(dst, `' type='chat'><body>`...), text...), `</body></message><r xmlns='urn:xmpp:sm:3'/>`...)
 }
 
-// Read implements talk.PeerProtocol.
+// Read implements simclient.PeerProtocol.
 func (x *XMPP) Read(b []byte, e simclient.PeerHandler) (int, error) {
 	name, tag, n := nextElement(b)
 	if n == 0 {

@@ -35,14 +35,14 @@ type instance struct {
 	processes []*process
 }
 
-// A process runs until its site stops.
+// A process runs until its instance stops.
 type process struct {
 	*exec.Cmd
 	log   string
 	ended chan struct{}
 }
 
-// command returns a command that runs in the site's folder. It does not outlive this program, and Ctrl-C does not reach it.
+// command returns a command that runs in the instance's folder. It does not outlive this program, and Ctrl-C does not reach it.
 func (inst *instance) command(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
 	cmd.Dir, cmd.SysProcAttr = inst.dir, &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
@@ -109,7 +109,7 @@ func (inst *instance) stop() error {
 	return errors.Join(err, os.RemoveAll(inst.dir))
 }
 
-// write writes a file into the site's folder.
+// write writes a file into the instance's folder.
 func (inst *instance) write(name, format string, args ...any) error {
 	return os.WriteFile(filepath.Join(inst.dir, name), fmt.Appendf(nil, format, args...), 0o600)
 }

@@ -13,7 +13,7 @@ import (
 // clockTick is the unit of times in /proc/*/stat.
 const clockTick = 10 * time.Millisecond
 
-// Usage implements loadtest.Peer. It counts all processes of the site and their descendants, also those that have ended. Memory is their
+// Usage implements loadtest.Peer. It counts all processes of the instance and their descendants, also those that have ended. Memory is their
 // proportional share, because the resident sizes of a database's processes would count its shared buffers many times.
 func (inst *instance) Usage() (u loadtest.Usage, err error) {
 	if err := inst.exitError(); err != nil {

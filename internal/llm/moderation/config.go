@@ -67,7 +67,7 @@ var categoryName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,31}$`)
 // Validate reports everything that is wrong, one line each. Each line begins with a setting.
 func (c Config) Validate() error { return c.read(&ruleSet{}) }
 
-// read is Validate, and writes the rules into a book.
+// read is Validate, and writes the rules into a rule set.
 func (c Config) read(b *ruleSet) error {
 	errs := []error{c.addRules(b), prefixErrors("webhook.", c.Webhook.hook().Validate())}
 	if c.Moderation != (llm.Endpoint{}) {
@@ -82,7 +82,7 @@ func (c Config) read(b *ruleSet) error {
 	return errors.Join(errs...)
 }
 
-// addRules writes the operator's rules into a book.
+// addRules writes the operator's rules into a rule set.
 func (c Config) addRules(b *ruleSet) error {
 	var errs []error
 	words := 0

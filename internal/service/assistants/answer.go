@@ -46,7 +46,7 @@ type answer struct {
 
 	passed    string                // the question, with what was forwarded, as the reviewer has passed it
 	passedOwn map[string]bool       // the same for the asker's own messages; nil: they were not reviewed yet
-	picks     *pb.RecommendResponse // of this attempt: each request counts against a ration
+	picks     *pb.RecommendResponse // of this attempt: each request counts against a daily quota
 
 	text    strings.Builder // of this attempt, as far as it was reviewed
 	written int             // bytes of it that the conversation has

@@ -55,7 +55,7 @@ type Pipeline struct {
 	use   uint64 // 0: it was not admitted
 }
 
-// NewPipeline returns the course of a question that has not been admitted yet.
+// NewPipeline returns the pipeline of a question that has not been admitted yet.
 func (w *Worker) NewPipeline(a *Assistant, asker entity.Caller, as Caller) *Pipeline {
 	c := &Pipeline{Assistant: a, Reviewer: w.Reviewer(w.tenants[asker.Tenant]), As: as, w: w, asker: asker}
 	c.clearReceipt()

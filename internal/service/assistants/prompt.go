@@ -24,7 +24,7 @@ When you use a line that has a "source", cite its number like this: [3]. If the 
 // maxSources bounds the messages that a model is shown, and so the size of a receipt.
 const maxSources = 500
 
-// A prompt is one reading of all that a model is shown for a question in a conversation. It fills the receipt of the course.
+// A prompt is one reading of all that a model is shown for a question in a conversation. It fills the receipt of the pipeline.
 type prompt struct {
 	*answer
 	history *pb.TalkResponse
@@ -108,7 +108,7 @@ func (p *prompt) quote(in uint64, read *pb.ReadPassagesResponse) (bytes int) {
 	return bytes
 }
 
-// addHistory adds the talk so far. An answer may repeat what it has read, so it is left out when one of its grants has ended.
+// addHistory adds the history so far. An answer may repeat what it has read, so it is left out when one of its grants has ended.
 func (p *prompt) addHistory() {
 	for _, turn := range p.history.Turns {
 		if !slices.ContainsFunc(turn.Grants, func(id uint64) bool { return !slices.Contains(p.Receipt.Grants, id) }) {

@@ -74,7 +74,7 @@ func (pl *Pipeline) GrantValid(g *pb.Grant) bool {
 	return g.Once || pl.w.node.Now().UnixMilli() < g.Until
 }
 
-// Read returns messages as the model may see them now. No text or name of others gets to it in another way but the talk. The
+// Read returns messages as the model may see them now. No text or name of others gets to it in another way but the history. The
 // request must have its Bytes and Most. Posts are followed by their comments: each of the two gets half of the room, and
 // what the other does not need.
 func (pl *Pipeline) Read(req *pb.ReadPassagesRequest) (*pb.ReadPassagesResponse, error) {

@@ -19,7 +19,7 @@ type post struct {
 	Title                      string // of an album or a meetup
 	Text                       []span
 	Images                     []postImage
-	More                       int // items of an album that are not among the pictures
+	More                       int // items of an album that are not among the images
 	Link, Host                 string
 	Album                      bool
 	Date                       *occurrence

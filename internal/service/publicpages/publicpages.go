@@ -196,7 +196,7 @@ func (req *Request) path(seq uint64) string {
 	return fmt.Sprintf("%s%d/%d", Prefix, req.Tribe, seq)
 }
 
-// file returns the path of a picture of a post or, without a seq, of the cover.
+// file returns the path of an image of a post or, without a seq, of the cover.
 func (req *Request) file(seq uint64, image *pb.Image) string {
 	return req.path(seq) + "/" + url.PathEscape(image.GetMedia().GetRef())
 }

@@ -47,7 +47,7 @@ const (
 	slotTimeout, callTimeout = 10 * time.Second, 10 * time.Second
 )
 
-// Deps are the dependencies of a Desk.
+// Deps are the dependencies of a Service.
 type Deps struct {
 	Registry *entity.Registry
 	Node     invoke.Submitter

@@ -40,13 +40,13 @@ type Population struct {
 	Timeout   time.Duration // with a silent server; 0: a minute
 
 	pairs     []*pair
-	slots     []*slot // of the last Talk
+	slots     []*slot // of the last Run
 	ready     []*slot // whose people have heard something
 	signer    *oracle.Signer
 	exchanges int
-	counts    oracle.Counts // of the visits that are over
+	counts    oracle.Counts // of the exchanges that are over
 	failed    error
-	wake      chan struct{} // has room for one: the loop looks at all dirty seats
+	wake      chan struct{} // has room for one: the loop looks at all dirty connections
 
 	mu    sync.Mutex // guards the field below
 	dirty []*fakeConn
@@ -55,14 +55,14 @@ type Population struct {
 // Round is a series of exchanges. In each, the users of a pair send each other messages and wait
 // for their delivery.
 type Round struct {
-	Slots     int                 // visits at the same time; at most as many as there are pairs
+	Slots     int                 // exchanges at the same time; at most as many as there are pairs
 	Exchanges int                 // in all
-	Messages  int                 // of one visit
+	Messages  int                 // of one exchange
 	Pair      func(visit int) int // new pairs come in the order of their numbers, and sign in; for one that is talking, the next is taken
 	Tick      func(messages int)  // called often, with the messages that have arrived so far
 }
 
-// Serve makes the hub serve the crowd.
+// Serve makes the hub serve the population.
 func (pop *Population) Serve(backend session.Backend) {
 	pop.signer, pop.wake = oracle.NewSigner(), make(chan struct{}, 1)
 	pop.Hub.Serve(backend, pop)
@@ -82,10 +82,10 @@ func (pop *Population) Flush() {
 	}
 }
 
-// Counts returns what the oracle has counted in the visits that are over.
+// Counts returns what the oracle has counted in the exchanges that are over.
 func (pop *Population) Counts() oracle.Counts { return pop.counts }
 
-// Last returns the last conversation of each table, whose history can be compared with its account.
+// Last returns the last conversation of each slot, whose history can be compared with its account.
 func (pop *Population) Last() (all []*simclient.Conversation) {
 	for _, t := range pop.slots {
 		all = append(all, t.conversation)
@@ -157,7 +157,7 @@ func (pop *Population) giveUp() error {
 	return pop.failed
 }
 
-// addCounts adds the counts of a visit.
+// addCounts adds the counts of an exchange.
 func (pop *Population) addCounts(a *oracle.Checker) {
 	pop.counts = pop.counts.Plus(a.Finish())
 	if err := pop.counts.Err(); err != nil {

@@ -18,7 +18,7 @@ var codec = simclient.Centrifuge{Dialect: wire.Dialect{Protocol: wire.Protobuf, 
 // A round is a Round in progress.
 type round struct {
 	Round
-	begun, over int // visits
+	begun, over int // exchanges
 	through     int // messages
 }
 
@@ -44,9 +44,9 @@ type slot struct {
 	round      *round
 	rules      simclient.Config
 	frames     wire.Decoder
-	marked     bool // in Crowd.ready
+	marked     bool // in Population.ready
 
-	pair         *pair // nil: there are no more visits
+	pair         *pair // nil: there are no more exchanges
 	conversation *simclient.Conversation
 	started      bool // both are ready, and may send
 	left         int  // messages to send
@@ -62,7 +62,7 @@ func newSlot(c *Population, r *round) *slot {
 	return t
 }
 
-// next begins the next visit, if there is one.
+// next begins the next exchange, if there is one.
 func (s *slot) next() {
 	c, r := s.population, s.round
 	if s.pair = nil; r.begun == r.Exchanges {
@@ -129,7 +129,7 @@ func (s *slot) mark() {
 	}
 }
 
-// answer lets the two write what they have to say, and ends the visit when nothing is missing.
+// answer lets the two write what they have to say, and ends the exchange when nothing is missing.
 func (s *slot) answer() {
 	if s.pair == nil {
 		return
