@@ -22,7 +22,7 @@ func centrifugo() Kind {
 	}
 }
 
-// centrifugoVersion prefers the version of its module, because a Centrifugo from `go install` says that it is 0.0.0.
+// centrifugoVersion prefers the version of its module, because some builds report 0.0.0.
 func centrifugoVersion(ctx context.Context) (string, error) {
 	path, _ := exec.LookPath("centrifugo") // If it is missing, versionOf says so.
 	if built, err := buildinfo.ReadFile(path); err == nil && built.Main.Sum != "" {
