@@ -58,7 +58,11 @@ func TestAIAPI_WorksWithSDKs(t *testing.T) {
 }
 
 func TestAIAPI_GuideRunsAsPrinted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
+	requirePrograms(t, "bash", "curl")
 	s, _, env := withAssistant(t)
 	_, _, guide := get(t, s.url("/docs/ai.md"))
 	script := ""

@@ -22,6 +22,7 @@ const casePage = "/npm/page.html"
 // files. The caller may add more to the mux.
 func serveCases(t testing.TB) (site *httptest.Server, mux *http.ServeMux) {
 	t.Helper()
+	requirePrograms(t, chromiumProgram)
 	requirePackages(t)
 	mux = http.NewServeMux()
 	for path, dir := range map[string]string{
@@ -65,6 +66,9 @@ func TestChromium(t *testing.T) {
 		}
 		for _, name := range names {
 			t.Run(name, func(t *testing.T) {
+				if testing.Short() && file != mainCases {
+					t.Skip("slow")
+				}
 				t.Parallel()
 				p := chromium.open(t)
 				must(t, p.visit(timeoutContext(t), site.URL+casePage))
@@ -81,6 +85,9 @@ func TestChromium(t *testing.T) {
 // The server accepts web pages by their origin, over WebSocket and HTTP. A browser does
 // not tell a refused page the reason, but its console shows it.
 func TestChromium_RejectsForeignOrigin(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	known, _ := serveCases(t)
 	unknown, _ := serveCases(t)

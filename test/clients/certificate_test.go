@@ -108,6 +108,9 @@ const domain = "chat.example.com"
 // A server needs only a domain in its configuration to get a certificate, to keep it
 // after a restart, and to renew it, even if no client connects.
 func TestACME_IssuesAndRenews(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	i := newACMEServer(t, 30*time.Second)
 	s, host := newTLSServer(t, i.settings(domain))
@@ -144,6 +147,9 @@ func TestACME_IssuesAndRenews(t *testing.T) {
 
 // Most first orders fail because the domain does not lead to the server yet.
 func TestACME_ExplainsFailedOrder(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	i := newACMEServer(t, time.Hour)
 	s, host := newTLSServer(t, i.settings(domain))
@@ -179,6 +185,9 @@ func TestACME_ExplainsFailedOrder(t *testing.T) {
 
 // The program's own commands find a server with TLS by its configuration.
 func TestCLI_WorksOverTLS(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s, _ := newTLSServer(t, newCertificate(t).settings())
 	must(t, s.run())

@@ -16,6 +16,9 @@ const (
 // Messages that were acknowledged before kill -9 exist afterwards, once and in order.
 // The clients send all others again with the same request ids.
 func TestCrash_KeepsAcknowledgedMessages(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := start(t)
 	all := s.people(plain, "ann", "bob", "cat")
@@ -58,6 +61,9 @@ func TestCrash_KeepsAcknowledgedMessages(t *testing.T) {
 
 // A request id is remembered after a crash.
 func TestCrash_RetryGetsOriginalReply(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := start(t)
 	pair := s.people(plain, "ann", "bob")

@@ -29,6 +29,9 @@ const chatLog = `[09:00] <guzu> good morning
 // People join, leave, return and write over their own sockets. The history must then
 // equal the file.
 func TestFeed_HistoryMatchesLog(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := start(t)
 	log := filepath.Join(t.TempDir(), "day.txt")
@@ -46,6 +49,9 @@ func TestFeed_HistoryMatchesLog(t *testing.T) {
 
 // Without a server, the command ends with an error that says so.
 func TestFeed_FailsWithoutServer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	log := filepath.Join(t.TempDir(), "day.txt")
 	must(t, os.WriteFile(log, []byte(chatLog), 0o600))

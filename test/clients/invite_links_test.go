@@ -10,6 +10,9 @@ import (
 
 // A Step that asks another entity runs again, so no join can count on a seat that it has seen before its question.
 func TestInviteLink_ConcurrentJoinsRespectLimit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := start(t) // They take all its connections.
 	names := []string{"owner"}

@@ -16,6 +16,9 @@ const reportKeys = "sent acked delivered lost duplicated reordered rate ack_p50_
 // Each load starts its own server, measures it, reads the history back and deletes all
 // of its files.
 func TestLoad_MeasuresSpawnedServer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	talking := strings.Fields("rate ack_p99_ms e2e_p99_ms server_cpu_us_per_message server_rss_bytes fsyncs")
 	for _, c := range []struct {
@@ -61,6 +64,9 @@ func TestLoad_MeasuresSpawnedServer(t *testing.T) {
 
 // For a server that is already running, a load takes its tokens from the data folder.
 func TestLoad_MeasuresRunningServer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := start(t)
 	websocket, _, internal := s.address()
@@ -75,6 +81,9 @@ func TestLoad_MeasuresRunningServer(t *testing.T) {
 
 // An impossible load ends with an error that says why.
 func TestLoad_ExplainsInvalidPlan(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	for args, says := range map[string]string{
 		"direct --addr 127.0.0.1:1":            "connect",

@@ -61,6 +61,9 @@ func together(people []*person, do func(*person)) {
 }
 
 func TestMeetups_ConcurrentAnswersGetUniqueSeats(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := start(t)
 	names := make([]string, 1001)
@@ -187,6 +190,9 @@ func output(t *testing.T, cmd *exec.Cmd) string {
 }
 
 func TestCalendar_IsSecretAndRateLimited(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	ann := s.people("plain", "ann")[0]

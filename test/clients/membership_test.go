@@ -76,6 +76,9 @@ func TestMembership_RejoinLeavesHole(t *testing.T) {
 }
 
 func TestMembership_HistoryVisibilityForNewMembers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	for _, hidden := range []bool{false, true} {
@@ -119,6 +122,9 @@ func TestMembership_HistoryVisibilityForNewMembers(t *testing.T) {
 // While others write as fast as they can, a member is removed. The last event that each
 // of their devices receives, and the last one in their history, must be the removal.
 func TestMembership_RemovalIsLastEvent(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	all := s.people(plain, "ann", "bob", "cat")

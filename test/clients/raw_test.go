@@ -71,6 +71,9 @@ func (r rawConn) connected(token string) rawConn {
 }
 
 func TestProtocol_ViolationsCloseWithCode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	ann := s.people(plain, "ann")[0]
@@ -113,6 +116,9 @@ func TestProtocol_ViolationsCloseWithCode(t *testing.T) {
 }
 
 func TestProtocol_ClosesWithoutConnect(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	silent, slow := s.raw(t, speaksJSON), s.raw(t, speaksProto)
@@ -125,6 +131,9 @@ func TestProtocol_ClosesWithoutConnect(t *testing.T) {
 
 // A message may arrive in fragments, with control frames between them.
 func TestProtocol_HandlesFragmentsAndPings(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	ann := s.people(plain, "ann")[0]
@@ -162,6 +171,9 @@ func TestProtocol_HandlesFragmentsAndPings(t *testing.T) {
 // A page of another site must not be able to connect with what a browser sends by
 // itself.
 func TestProtocol_RejectsForeignOrigins(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	address, _, _ := s.address()

@@ -106,6 +106,9 @@ func (d *device) send(ctx context.Context, conversation uint64, count int, a *ac
 }
 
 func TestRecovery_SurvivesManyDisconnects(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	all := s.people(plain, "ann", "bob", "cat")
@@ -218,6 +221,9 @@ func copyStore(t testing.TB, from, to string) {
 }
 
 func TestRecovery_FailsAheadOfRestoredStore(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := start(t)
 	pair := s.people(plain, "ann", "bob")
@@ -255,6 +261,9 @@ func TestRecovery_FailsAheadOfRestoredStore(t *testing.T) {
 
 // In a new store the users are the same, but conversations have different ids.
 func TestRecovery_FailsForReplacedStore(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := start(t)
 	pair := s.people(plain, "ann", "bob")
@@ -287,6 +296,9 @@ func TestRecovery_FailsForReplacedStore(t *testing.T) {
 // When an SDK connects, it names every channel that it knows, and waits five seconds
 // for the answer.
 func TestRecovery_HundredConversationsAtOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	const conversations, missed = 100, 3
 	s := defaultServer.node(t)
@@ -385,6 +397,9 @@ func TestRecovery_QuietConversationsMissNothing(t *testing.T) {
 // When a client connects, it names every channel that it knows. The server subscribes
 // it to only a few of them; the others return with their next event.
 func TestRecovery_OnlyBusiestStaySubscribed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	pair := s.people(narrow, "ann", "bob")

@@ -45,6 +45,9 @@ func (s *roomSubscription) awaitMessage(words string) {
 // The tenant has a webhook that is down, so whatever is meant for it stays in the store. A backup and an export have
 // nothing but rows of the store.
 func TestRooms_MessagesNeverReachDisk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := startWith(t, newReceiver(t).hooked()+"[tenants.hooked.policy]\nspeaker_messages_per_minute = 1\n")
 	people := s.people("hooked", "ann", "bob", "cat", "dan")

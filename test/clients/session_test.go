@@ -30,6 +30,9 @@ func withTokens(get func() (string, error)) clientOption {
 const invalidToken = 101
 
 func TestToken_InvalidEndsSessionPermanently(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	ann := s.people(plain, "ann")[0]
@@ -78,6 +81,9 @@ func TestToken_FromCLIIsAccepted(t *testing.T) {
 
 // Tokens of two seconds are refreshed, and the connection outlives many of them.
 func TestToken_RefreshKeepsConnection(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	for _, d := range []dialect{speaksJSON, speaksProto} {
@@ -101,6 +107,9 @@ func TestToken_RefreshKeepsConnection(t *testing.T) {
 // The issuer of tokens fails once. The connection ends with 3005, the client requests
 // another token and continues where it was.
 func TestToken_ExpiredSessionReconnects(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	for _, d := range []dialect{speaksJSON, speaksProto} {
@@ -130,6 +139,9 @@ func TestToken_ExpiredSessionReconnects(t *testing.T) {
 }
 
 func TestToken_RefreshAsOtherUserEndsSession(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	pair := s.people(brief, "ann", "bob")
@@ -149,6 +161,9 @@ func TestToken_RefreshAsOtherUserEndsSession(t *testing.T) {
 // A laptop is signed out while it is offline. When it returns, its app has only the old
 // token, and the SDK must not try forever.
 func TestSession_DeviceSignedOutOfflineStops(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	for _, d := range []dialect{speaksJSON, speaksProto} {
@@ -184,6 +199,9 @@ func TestSession_DeviceSignedOutOfflineStops(t *testing.T) {
 }
 
 func TestSession_SendCommandDisconnects(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	ann := s.people(plain, "ann")[0]
@@ -195,6 +213,9 @@ func TestSession_SendCommandDisconnects(t *testing.T) {
 }
 
 func TestSession_OldestIsEvicted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	ann := s.people(narrow, "ann")[0]
@@ -208,6 +229,9 @@ func TestSession_OldestIsEvicted(t *testing.T) {
 }
 
 func TestSession_RateLimitRefusesThenDisconnects(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	ann := s.people(narrow, "ann")[0]
@@ -254,6 +278,9 @@ func TestSession_RateLimitRefusesThenDisconnects(t *testing.T) {
 // A client that stops reading is disconnected, so that it does not fill the server's
 // memory, and then recovers.
 func TestSession_SlowReaderIsClosedAndRecovers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	pair := s.people(plain, "ann", "bob")
@@ -282,6 +309,9 @@ func TestSession_SlowReaderIsClosedAndRecovers(t *testing.T) {
 }
 
 func TestSession_ClosesWithoutPong(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	ann := s.people(brief, "ann")[0]
@@ -294,6 +324,9 @@ func TestSession_ClosesWithoutPong(t *testing.T) {
 }
 
 func TestSession_ReconnectsWithoutPing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	pair := s.people(brief, "ann", "bob")
@@ -312,6 +345,9 @@ func TestSession_ReconnectsWithoutPing(t *testing.T) {
 }
 
 func TestSession_ReconnectsAfterShutdown(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := start(t)
 	pair := s.people(plain, "ann", "bob")

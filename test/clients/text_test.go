@@ -56,6 +56,9 @@ func normal(t testing.TB, o object) object {
 }
 
 func TestContent_NewlinesDoNotBreakFraming(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	for _, d := range dialects {
@@ -105,6 +108,9 @@ func TestContent_NewlinesDoNotBreakFraming(t *testing.T) {
 // The server relays messages of a type that it does not know. In protobuf they arrive
 // unchanged; clients that use JSON still receive the messages after them.
 func TestContent_UnknownTypeIsRelayed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	pair := s.people(plain, "ann", "bob")
@@ -136,6 +142,9 @@ func TestContent_UnknownTypeIsRelayed(t *testing.T) {
 // Many messages of nearly the largest size are sent at the same time. Nobody misses
 // one, and pages do not exceed their limits.
 func TestContent_BurstOfLargeMessagesArrives(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	const senders, each = 6, 30
 	s := defaultServer.node(t)

@@ -355,6 +355,9 @@ func toward(whom string, more object) func(*fixture, string) object {
 
 // The rules, the replies and the sentences are the same at every transport.
 func TestTransports_ShareRulesAndReplies(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	var first []string
@@ -394,6 +397,9 @@ func compare(t *testing.T, name string, outcomes []string, first *[]string) {
 
 // Invalid requests are refused with the same sentences.
 func TestTransports_RejectSameRequests(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	mistakes := []struct {
@@ -434,6 +440,9 @@ func TestTransports_RejectSameRequests(t *testing.T) {
 
 // These bytes are not a request at all.
 func TestTransports_RejectSameBytes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	s := defaultServer.node(t)
 	me := s.people(plain, "me")[0]

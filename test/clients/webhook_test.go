@@ -165,6 +165,9 @@ func kinds(all []delivery) string {
 // is down, too. When both are running again, all events arrive, signed and in order.
 // The content of a message that was revoked in the meantime is never sent.
 func TestWebhook_DeliversInOrderAfterOutage(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	t.Parallel()
 	requireNode(t)
 	r := newReceiver(t)
