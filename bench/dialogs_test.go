@@ -168,6 +168,9 @@ func BenchmarkDialogs(b *testing.B) {
 // An app with 500 conversations requests everything that it shows when it starts. That must
 // leave its user most of their request budget.
 func TestAppStart_UsesLittleOfRateLimit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	m := newDialogUser(t)
 	for _, id := range m.ids[dialogsOfOne/5:] { // In the others the user has many unread messages.
 		m.call("Receipts.MarkRead", &pb.MarkReadRequest{ConversationId: id, RequestId: "read", Seq: 1 << 40})

@@ -15,6 +15,9 @@ import (
 )
 
 func TestCompare_RunsWithoutPeers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	kith, err := filepath.Abs("../../bin/kith")
 	if _, missing := os.Stat(kith); err != nil || missing != nil {
 		t.Fatalf("%v %v; run make build first", err, missing)

@@ -144,6 +144,9 @@ func TestImage_KeepsOrientation(t *testing.T) {
 }
 
 func TestThumbnail_FitsAndIsSmaller(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	grey := image.NewGray16(image.Rect(0, 0, 700, 700))
 	draw.Draw(grey, grey.Rect, quarters(700, 700, [4]color.NRGBA{white, white, white, white}), image.Point{}, draw.Src)
 	for _, c := range []struct {
@@ -307,6 +310,9 @@ func TestImage_RejectsTruncatedFile(t *testing.T) {
 }
 
 func TestImage_AllocatesWithinReservation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	deep := image.NewNRGBA64(image.Rect(0, 0, 1500, 900))
 	for name, file := range map[string][]byte{
 		"photo":       insert(asJPEG(t, quarters(2700, 1000, upright)), 2, segment(markExif, exifPrefix+string(exif(6)))),
@@ -521,6 +527,9 @@ func TestScheduler_WaitingImageHoldsNoProfile(t *testing.T) {
 
 // 128 MiB is what a server with 512 MiB has for images.
 func TestScheduler_SmallServerAcceptsOrdinaryPhotos(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for long := MediumSide; long <= 4096; long += 32 {
 		for _, size := range []image.Point{{long, long}, {long, long * 3 / 4}, {long * 9 / 16, long}} {
 			if need := int64(size.X*size.Y)*3/2 + thumbnailMemory(size); need > 128<<20 {

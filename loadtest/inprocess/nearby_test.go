@@ -13,6 +13,9 @@ import (
 )
 
 func TestNearby_MeasuresListsAndMoves(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	plan := loadtest.Plan{Kind: "nearby", Users: FewSharers + 300, Cities: MaxCities, Stadium: 100, Finds: 30, Moves: 100, Dir: t.TempDir()}
 	report, err := Nearby(t.Context(), plan, "dev")
 	if err != nil {

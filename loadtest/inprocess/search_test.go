@@ -13,6 +13,9 @@ import (
 
 // The load checks by itself that an old word is found, that a revoked one is not, and that the pages of a word have all its messages.
 func TestSearch_MeasuresIndexAndQueries(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	var log bytes.Buffer
 	words := strings.Fields("install ubuntu kernel driver network printer")
 	for i := range runOfLines {

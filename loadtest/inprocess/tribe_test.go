@@ -11,6 +11,9 @@ import (
 
 // The load checks by itself that each reader gets at most a frame a second, and that a ban, leaving and a block end a thread's channel.
 func TestTribe_MeasuresPostsAndBusyThread(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	plan := loadtest.Plan{Kind: "tribe", Members: FewestOnline + 20, Online: FewestOnline, Posts: 30, Comments: 1200, Size: 10, Duration: 2 * time.Second, InMemory: true, Dir: t.TempDir()}
 	report, err := Tribe(t.Context(), plan, "dev")
 	if err != nil {

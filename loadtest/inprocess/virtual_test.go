@@ -15,6 +15,9 @@ import (
 )
 
 func TestVirtual_ComparesLargeServersWithSmall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	p := VirtualPlan{
 		Plan:     loadtest.Plan{Kind: "virtual", Users: 60, Senders: 8, Stored: 100, Messages: 40, InFlight: 2, Size: 64, InMemory: true, Dir: t.TempDir()},
 		FewUsers: 6, FewSenders: 4, FewStored: 10, EntityBytes: 1 << 30,

@@ -17,6 +17,9 @@ func TestScripts(t *testing.T) { sim.RunScripts(t, "*.txt", all...) }
 
 // After power cuts, no acknowledged change is lost or repeated.
 func TestCrash(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	tally := map[string]sim.Tally{}
 	missing := []string{"Todos.Add", "Todos.Finish", "Todos.List"}
 	const least, most = 4, 40 // Seeds. Each calls only some of the server's methods.
