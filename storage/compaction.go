@@ -18,7 +18,7 @@ const compactionPause = time.Minute
 
 // A compactionPacer decides when compactions may start. It works like Pebble's own scheduler, but
 // it can pause them. Pebble's scheduler also uses a timer that cannot be stopped; here
-// upkeep calls look instead.
+// maintain calls poll instead.
 type compactionPacer struct {
 	*pebble.ConcurrencyLimitScheduler
 	until atomic.Int64 // end of the pause, in Unix nanoseconds
@@ -59,8 +59,8 @@ func (p pacedDB) GetAllowedWithoutPermission() int {
 // compactionCategory is the category that Pebble gives to files written by compactions.
 const compactionCategory = "pebble-compaction"
 
-// A compactionFile file is written by a compaction. If the disk is full, that is an ErrFull
-// and not a fault.
+// compactionFile is the output of a compaction. It reports a full disk as ErrFull, which is not a
+// fault.
 type compactionFile struct{ vfs.File }
 
 func (c compactionFile) Write(b []byte) (int, error) {

@@ -136,7 +136,7 @@ const (
 	memTables       = 4  // before writes stop, so that a burst can outlast a slow flush
 	bloomBitsPerKey = 10 // 1 % false positives
 	l0Compaction    = 4  // sublevels of L0 that start a compaction
-	l0ShortLived    = 16 // the same with Config.Fleeting
+	l0ShortLived    = 16 // the same with Config.ShortLived
 	l0StopWrites    = 24 // sublevels of L0 that stop writes
 	minCompactions  = 1
 	maxCompactions  = 2 // both cores, when compactions are behind

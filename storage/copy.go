@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// A CopyProgress is the progress of Copy.
+// CopyProgress counts the files and bytes that Copy has written.
 type CopyProgress struct {
 	Files int   `json:"files"`
 	Bytes int64 `json:"bytes"`

@@ -81,7 +81,7 @@ func contents(t *testing.T, dir string) string {
 	return b.String()
 }
 
-// A readOnlyFS disk is read-only.
+// readOnlyFS is a file system that refuses writes.
 type readOnlyFS struct{ vfs.FS }
 
 func (readOnlyFS) Lock(name string) (io.Closer, error) {

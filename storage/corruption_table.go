@@ -18,7 +18,7 @@ import (
 // A table may have a block that cannot be read or whose content has changed. That is not a
 // fault: reading this part returns an error, and everything else keeps working.
 
-// An readError says that the disk could not read a file.
+// readError reports that the disk could not read a file.
 type readError struct {
 	path string
 	err  error

@@ -84,7 +84,7 @@ func (f syncedPrefix) check(disk vfs.FS, dir string) error {
 // the next one, so a record after a damaged one proves that the disk has damaged the
 // log. Records cannot be recognized by their format alone, because the log contains
 // messages as their authors wrote them, who could imitate it. So each group begins with
-// a mark (see writer), which is derived from a secret of the store.
+// a mark (see batchWriter), which is derived from a secret of the store.
 //
 // Damage to the very last record looks the same as a torn write and is not reported.
 func checkLog(log wal.LogicalLog, mark []byte) error {

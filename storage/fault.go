@@ -24,7 +24,7 @@ func (d *DB) fail(err error) error {
 }
 
 // failLogCreation is called when a new log cannot be created. If Config.Fatal returns, failLogCreation must
-// not return the error to Pebble (see files.Create), so it blocks forever.
+// not return the error to Pebble (see trackingFS.Create), so it blocks forever.
 func (d *DB) failLogCreation(err error) error {
 	err = d.fail(fmt.Errorf("begin a log: %w", err))
 	if d.serving.Load() {
@@ -61,7 +61,7 @@ func (l pebbleLog) Fatalf(format string, args ...any) {
 	select {}
 }
 
-// fatalError is Pebble's fatal message together with the errors in it.
+// fatalError is a fatal message from Pebble. It wraps the errors among its arguments.
 type fatalError struct {
 	text string
 	args []any

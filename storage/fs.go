@@ -13,7 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// A syncedPrefix records how much of a file is known to be on the disk.
+// syncedPrefix describes the part of a file that is known to be durable.
 type syncedPrefix struct {
 	name  string
 	bytes int64

@@ -351,8 +351,8 @@ func (id *identity) mark() []byte {
 	return sum[:16]
 }
 
-// fileID identifies the directory and the file in which the identity was written. A copy
-// has a different place. The zero place is unknown.
+// fileID identifies the directory and file in which the identity was written, so that a copy can be
+// detected. The zero value means unknown.
 type fileID struct{ dir, file uint64 }
 
 // fileIDOf returns the place of an open file.

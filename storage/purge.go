@@ -29,7 +29,7 @@ const (
 	purgePoll = 20 * time.Millisecond
 )
 
-// An viewEpoch counts the open views that were created between two moments.
+// viewEpoch counts the open views created during one period, so that Purge can wait for them.
 type viewEpoch struct{ views atomic.Int64 }
 
 // Purge returns nil when no file of the store has anything that was deleted or overwritten before

@@ -13,7 +13,7 @@ import (
 	"kith/actors/entity"
 )
 
-// A SalvageProgress is the progress of Salvage.
+// SalvageProgress counts the rows and bytes that Salvage has saved.
 type SalvageProgress struct {
 	Rows  int64 `json:"rows"`
 	Bytes int64 `json:"bytes"`

@@ -9,8 +9,8 @@ import (
 	"kith/actors/entity"
 )
 
-// Gap is a gap: rows between two readable ones that cannot be read. A nil key stands
-// for the beginning or the end of the store.
+// Gap is a range of unreadable rows between two readable ones. A nil key means the start or the end
+// of the store.
 type Gap struct {
 	After, Before []byte
 	File          string // the damaged file
@@ -28,7 +28,7 @@ type skipReader struct {
 	gaps []measuredGap // measured so far
 }
 
-// A measuredGap leads from a key at which reading fails to the next readable row in one direction.
+// measuredGap maps a key at which reading fails to the next readable row in one direction.
 type measuredGap struct {
 	reverse    bool
 	from, next []byte // next is nil if there is none

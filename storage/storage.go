@@ -57,7 +57,7 @@ type DB struct {
 	raftLog     atomic.Pointer[DB] // see CountFsyncsOf
 	low         atomic.Bool        // less disk space is free than MinFreeBytes
 	freeBytes   atomic.Uint64
-	noReserve   bool // the file system cannot reserve space; used by upkeep only
+	noReserve   bool // the file system cannot reserve space; used by maintain only
 
 	damaged damagedTables
 	pacer   *compactionPacer
@@ -66,7 +66,7 @@ type DB struct {
 	fault   atomic.Pointer[error] // the first fault; nothing is committed after it
 	faulted chan struct{}         // closed with the first fault
 	stop    chan struct{}         // ends the workers
-	workers sync.WaitGroup        // monitor and upkeep
+	workers sync.WaitGroup        // monitor and maintain
 }
 
 var _ entity.Reader = (*DB)(nil)

@@ -16,9 +16,9 @@ import (
 )
 
 // All stores are equal after the same entry. To notice a disk or a bug that has changed one, an entry asks each node to
-// add up the rows of some shards, and the pulses carry the sums.
+// add up the rows of some shards, and the heartbeats carry the sums.
 
-// A checksum is the hash of some shards after an entry.
+// checksum is the hash of some shards as of a log entry.
 type checksum struct {
 	Index uint64 `json:"index"`
 	Hash  uint64 `json:"hash"`
@@ -104,7 +104,7 @@ func hashOf(ctx context.Context, rows entity.Reader, shards []uint32) (hash uint
 	return digest.Sum64(), err
 }
 
-// A ComparisonResult says which nodes have equal stores.
+// ComparisonResult groups the nodes whose stores are equal.
 type ComparisonResult struct {
 	Entry  uint64     `json:"entry"`
 	Groups [][]string `json:"groups"` // of the names of nodes with the same rows, the largest first

@@ -20,7 +20,7 @@ type entry struct {
 	membership *membership // nil: as before
 	compare    []uint32    // the shards whose rows each node adds up
 
-	replies map[uint64][]byte // those of a decoded entry that this node waits for, by the number of their ticket
+	replies map[uint64][]byte // those of a decoded entry that this node waits for, by the number of their call id
 }
 
 func (e *entry) encode() ([]byte, error) {

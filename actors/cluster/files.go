@@ -80,7 +80,7 @@ func send(w http.ResponseWriter, body io.ReadCloser, r *http.Request) {
 	_, _ = io.CopyN(deadlineWriter{w}, body, int64(numberIn(length))) // The other side notices.
 }
 
-// A HashCheck reports whether a SHA-256 is that of an object. nil: any is.
+// HashCheck reports whether a SHA-256 hash matches an object. A nil HashCheck accepts any hash.
 type HashCheck = func(hash []byte) (bool, error)
 
 var errChanged = errors.New("the disk of the other node has changed its bytes")
@@ -186,7 +186,7 @@ func (f *Files) Open(ctx context.Context, name string, offset, length int64) (io
 	return body, err
 }
 
-// repairIfMissing calls Mend, unless a range of an object comes soon: a new one may be on its way here.
+// repairIfMissing calls Repair, unless a range of an object comes soon: a new one may be on its way here.
 func (f *Files) repairIfMissing(name string, offset, length int64) {
 	if f.repairPending.Swap(true) {
 		return

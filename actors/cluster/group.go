@@ -44,7 +44,7 @@ type group struct {
 	changed     chan struct{} // the member's status
 	term        atomic.Pointer[term]
 	fileSync    atomic.Pointer[fileSync] // the last one that this node has asked for
-	changeMu    sync.Mutex               // held by the leader while it changes the roster or the tenants
+	changeMu    sync.Mutex               // held by the leader while it changes the membership or the tenants
 
 	peersMu    sync.Mutex // held to replace peers
 	peers      atomic.Pointer[map[uint64]*peer]
@@ -82,7 +82,7 @@ const (
 	Descriptors = 2*maxConnections + maxUnauthenticated + logFiles
 )
 
-// ownIdentity returns the card of this node, or nil if it is a single server.
+// ownIdentity returns the identity of this node, or nil if it is a single server.
 func (n *Node) ownIdentity() (*identity, error) {
 	c, err := n.Folders.readIdentity()
 	if err != nil {
@@ -245,7 +245,7 @@ func (g *group) applied(index uint64, e *entry) {
 	}
 }
 
-// afterEntry has the courier do something when it has passed on an entry.
+// afterEntry has the publisher do something when it has passed on an entry.
 func (g *group) afterEntry(index uint64, do func()) { g.enqueue(publishJob{index: index, do: do}) }
 
 func (g *group) enqueue(e publishJob) {

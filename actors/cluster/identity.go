@@ -18,10 +18,11 @@ import (
 	"kith/storage/keyfile"
 )
 
-// Folder is the folder of a member in its data folder. It has the card, the log, and copies that are being sent.
+// Folder is the folder of a member in its data folder. It has the identity, the log, and copies that are being sent.
 const Folder = "cluster"
 
-// A identity says which member a data folder is. It has the cluster's key, so only its owner may read it.
+// identity ties a data folder to a cluster member. It contains the cluster's key, so only the
+// file's owner may read it.
 type identity struct {
 	ID      uint64 `json:"id"`
 	Cluster uint64 `json:"cluster"` // the incarnation of the store; 0: it has not been admitted yet
@@ -86,7 +87,7 @@ func unusableFolder(why string) error {
 // The log needs little memory: it is read only for nodes that were away.
 const logCacheBytes, logMemTableBytes, logFiles = 4 << 20, 8 << 20, 100
 
-// openLog opens the log of a member. If the card has none yet, it creates one, and notes that in the card.
+// openLog opens the log of a member. If the identity has none yet, it creates one, and notes that in the identity.
 func (f Folders) openLog(c *identity, log *slog.Logger) (*storage.DB, *raft.Log, error) {
 	dir := f.own("log")
 	if c.Log == 0 {

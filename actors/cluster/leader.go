@@ -87,7 +87,7 @@ func (n *Node) commitFailed(err error) {
 	}
 }
 
-// attach gives the router a line, when the courier has passed on an entry. The last leader's last signals may be lost.
+// attach gives the router a connection, when the publisher has passed on an entry. The last leader's last signals may be lost.
 func (g *group) attach(ctx context.Context, index uint64, l leaderConn) {
 	g.afterEntry(index, func() {
 		g.router.attach(l, func() bool { return ctx.Err() != nil })
@@ -131,7 +131,7 @@ func (g *group) readCalls(w http.ResponseWriter, r *http.Request) {
 	t.proposer.leave(in)
 }
 
-// follow keeps a line to the leader until ctx ends.
+// follow keeps a connection to the leader until ctx ends.
 func (g *group) follow(ctx context.Context, s raft.Status) {
 	for ctx.Err() == nil {
 		if p := g.peer(s.Leader); p != nil {
@@ -141,7 +141,7 @@ func (g *group) follow(ctx context.Context, s raft.Status) {
 	}
 }
 
-// A remoteLeader is the line to a leader on another node.
+// remoteLeader is the leaderConn to another node.
 type remoteLeader struct{ *sendQueue[callFrame] }
 
 func (r remoteLeader) send(call *entity.Call, t host.CallID, seen uint64) {

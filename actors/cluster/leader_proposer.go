@@ -8,8 +8,9 @@ import (
 	"kith/actors/host"
 )
 
-// A proposer takes the commands of all routers to the entities of one term, and their outcomes to the log. It is the
-// host's SharedLog, and the line of the leader's own router.
+// proposer submits the commands of all routers to the host during one term, and proposes their
+// outcomes to the log. It implements host.ReplicatedLog, and leaderConn for the leader's own
+// router.
 type proposer struct {
 	registry *entity.Registry
 	propose  func(*entry) error // returns when the entry is applied here
@@ -20,11 +21,11 @@ type proposer struct {
 		Refuse(host.CallID, *entity.Error)
 	}
 
-	mu      sync.Mutex // guards intakes and their fields
+	mu      sync.Mutex // guards streams and their fields
 	streams map[uint64]*callStream
 }
 
-// An callStream counts the commands of another node's router.
+// callStream tracks the unanswered commands from another node's router.
 type callStream struct {
 	open int    // are ordered, and not yet answered in the log
 	end  func() // ends its stream, without blocking; nil: it has none
@@ -58,7 +59,7 @@ func (r *proposer) send(call *entity.Call, callID host.CallID, seen uint64) {
 	}
 }
 
-// takeOver returns the intake of a router for a new stream, or nil if the earlier one is not finished yet.
+// takeOver returns the callStream of a router for a new stream, or nil if the earlier one is not finished yet.
 func (r *proposer) takeOver(router uint64, end func()) *callStream {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -82,7 +83,7 @@ func (r *proposer) leave(in *callStream) {
 	in.end = nil
 }
 
-// callFrame is a frame of the stream for commands: number(8) seen(8) call.
+// callFrame is a frame of the command stream: number(8) seen(8) call.
 type callFrame struct {
 	call         *entity.Call
 	number, seen uint64

@@ -11,7 +11,8 @@ import (
 	"kith/actors/entity"
 )
 
-// A membership says who is in a cluster. It is a row of the store, and is only ever replaced as a whole, by an entry of the log.
+// membership lists the members of a cluster. It is one row of the store, which a log entry replaces
+// as a whole.
 type membership struct {
 	Cluster     uint64             `json:"cluster"`            // the incarnation of the store; a restored one has another, and no cluster
 	Replaces    uint64             `json:"replaces,omitempty"` // the cluster from which it was recovered
@@ -29,7 +30,7 @@ type member struct {
 	Voter bool   `json:"voter"`
 }
 
-// invitationRecord is what the cluster keeps of an invitation.
+// invitationRecord is the stored form of an invitation.
 type invitationRecord struct {
 	Hash   []byte    `json:"hash"` // of its secret
 	Until  time.Time `json:"until"`
@@ -48,7 +49,7 @@ const (
 // The names of the cluster's rows.
 const membershipRow, appliedRow = "roster", "applied"
 
-// readMembership returns the roster of a store and the last entry that it has, or nil if the store is in no cluster.
+// readMembership returns the membership of a store and the last entry that it has, or nil if the store is in no cluster.
 func readMembership(rows entity.Reader, incarnation uint64) (*membership, raft.EntryID, error) {
 	text, err := entity.ReadClusterRow(rows, membershipRow)
 	place, placeErr := entity.ReadClusterRow(rows, appliedRow)

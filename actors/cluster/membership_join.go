@@ -112,7 +112,7 @@ func bootstrapStore(db *storage.DB, first member, replaces uint64) error {
 	return db.Commit([]entity.Write{entity.ClusterRow(membershipRow, r.text()), appliedWrite(raft.First)})
 }
 
-// An joinRequest is the request of a node that wants to join.
+// joinRequest is a node's request to join the cluster.
 type joinRequest struct {
 	ID       uint64
 	Name     string
@@ -122,7 +122,7 @@ type joinRequest struct {
 	HasKey   bool   // set by the member that gets it
 }
 
-// An joinResponse is what a new member needs beside the store.
+// joinResponse holds the data that a new member needs besides the store.
 type joinResponse struct {
 	Cluster uint64
 	Key     []byte
@@ -130,7 +130,7 @@ type joinResponse struct {
 	Files   map[string][]byte // by their paths in the data folder
 }
 
-// handleJoin answers an application.
+// handleJoin answers a join request.
 func (g *group) handleJoin(r *http.Request, a joinRequest) (joinResponse, error) {
 	if a.HasKey = g.transport.isMember(r.TLS); !a.HasKey {
 		select {
@@ -178,7 +178,7 @@ func Prepare(ctx context.Context, s Settings, f Folders, log *slog.Logger) error
 	case hasStore && len(s.Join) > 0 && !s.isFounder():
 		return fmt.Errorf("%s has a store that belongs to no cluster, and joining would replace it. Use an empty data folder; "+
 			"or, to found a cluster with this store, set cluster.founder = %q", f.Data, s.name())
-	case hasStore, len(s.Join) == 0 && (s.Listen == "" && c == nil || s.isFounder()): // With a card, it has tried to join.
+	case hasStore, len(s.Join) == 0 && (s.Listen == "" && c == nil || s.isFounder()): // With an identity, it has tried to join.
 		return nil
 	case len(s.Join) == 0:
 		return fmt.Errorf("%s has no store, and this node would serve an empty one. To join a cluster, set cluster.join to an invitation "+
@@ -213,7 +213,7 @@ func (c *identity) checkSettings(s Settings, f Folders) error {
 // bootstrapDelay is for how long a founder with an empty folder looks for a cluster that it has belonged to.
 const bootstrapDelay = 3 * time.Second
 
-// join returns the card of a new member, or nil if this node is to found the cluster.
+// join returns the identity of a new member, or nil if this node is to found the cluster.
 func join(ctx context.Context, s Settings, f Folders, c *identity, log *slog.Logger) (*identity, error) {
 	l, addrs, secret, err := joinTransport(s)
 	if err != nil {

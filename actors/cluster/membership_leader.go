@@ -13,7 +13,7 @@ import (
 
 // This file has what only the leader decides: who is a member, who votes, and who leads next.
 
-// manageMembers keeps the roster up to date until the term ends.
+// manageMembers keeps the membership up to date until the term ends.
 func (t *term) manageMembers() {
 	for compared := time.Now(); sleep(t.ctx, heartbeatInterval); {
 		if t.heartbeat.Load().Unfit {

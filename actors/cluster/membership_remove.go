@@ -39,7 +39,7 @@ func (t *term) remove(name string) (none struct{}, err error) {
 	return none, errNotLeading // So it is asked of the next leader.
 }
 
-// A fileSync asks the voters of a roster to get all files up to an entry.
+// fileSync is a request that the voters fetch all files up to a log entry.
 type fileSync struct {
 	of    *membership
 	entry uint64
@@ -52,7 +52,7 @@ const (
 )
 
 // drainFiles waits until the voters that stay have all files of a running one: a file is only certain to be on most voters, so two
-// removals could take all its copies. It returns the roster for which that holds.
+// removals could take all its copies. It returns the membership for which that holds.
 func (t *term) drainFiles(name string) (*membership, error) {
 	now := t.machine.membership.Load()
 	m, present := now.byName(name), t.probeMembers(now.ids(true))
@@ -71,7 +71,7 @@ func (t *term) drainFiles(name string) (*membership, error) {
 	if needsLook(t.identity.ID) {
 		t.OnReconnect()
 	}
-	_ = t.onQuorum(func(p *peer) error { // Their pulses say what has come of it.
+	_ = t.onQuorum(func(p *peer) error { // Their heartbeats say what has come of it.
 		if !needsLook(p.id) {
 			return nil
 		}
@@ -94,7 +94,7 @@ func (g *group) handleFileSync(*http.Request, struct{}) (none struct{}, err erro
 	return none, nil
 }
 
-// probeMembers asks members whether they are running and not about to stop, and returns who has said so. A pulse cannot tell: the
+// probeMembers asks members whether they are running and not about to stop, and returns who has said so. A heartbeat cannot tell: the
 // last one of a node that has stopped counts for livenessTimeout.
 func (g *group) probeMembers(ids []uint64) (present func(id uint64) bool) {
 	ctx, cancel := context.WithTimeout(g.ctx, livenessTimeout)

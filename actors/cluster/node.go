@@ -31,7 +31,7 @@ type Config struct {
 	OnLead func(ctx context.Context, h *host.Host)
 	// OnStepDown is called when it leads no more.
 	OnStepDown func()
-	// Describe adds to the node's pulse.
+	// Describe adds to the node's heartbeat.
 	Describe func() NodeInfo
 
 	// These are called at any time, and must not block.

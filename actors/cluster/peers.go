@@ -21,7 +21,7 @@ import (
 type peer struct {
 	id       uint64
 	addr     atomic.Pointer[string]
-	listed   atomic.Pointer[string] // its address in the last roster; nil: it was in none
+	listed   atomic.Pointer[string] // its address in the last membership; nil: it was in none
 	messages *sendQueue[*raft.Message]
 	gossip   *sendQueue[gossip]
 	ctx      context.Context // ends when it is removed
@@ -64,7 +64,7 @@ func (p *peer) address() address { return address{p.id, *p.addr.Load()} }
 // peer returns a peer, or nil.
 func (g *group) peer(id uint64) *peer { return (*g.peers.Load())[id] }
 
-// ensurePeer returns the peer with an id, and begins its streams if it is new. It need not be in the roster: a node that was
+// ensurePeer returns the peer with an id, and begins its streams if it is new. It need not be in the membership: a node that was
 // away has to answer a leader that has joined since.
 func (g *group) ensurePeer(id uint64, addr string) *peer {
 	g.peersMu.Lock()
@@ -92,7 +92,7 @@ func (g *group) ensurePeer(id uint64, addr string) *peer {
 	return p
 }
 
-// syncPeers makes the peers those of a new roster.
+// syncPeers makes the peers those of a new membership.
 func (g *group) syncPeers(r *membership) {
 	for _, m := range r.Members {
 		if m.ID != g.identity.ID {
@@ -114,7 +114,7 @@ func (g *group) syncPeers(r *membership) {
 	}
 }
 
-// listedAt takes the address in a roster, if that has changed. Otherwise it may be older than the peer's own word.
+// listedAt takes the address in a membership, if that has changed. Otherwise it may be older than the peer's own word.
 func (p *peer) listedAt(addr string) {
 	if before := p.listed.Swap(&addr); before != nil && *before != addr && !p.alive() {
 		p.addr.Store(&addr)

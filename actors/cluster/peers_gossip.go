@@ -14,9 +14,9 @@ import (
 type Sessions interface {
 	// WatchPresence has moved called, without blocking, for everybody who comes or leaves from now on.
 	WatchPresence(moved func(entity.PresenceChange))
-	// LocalPresence returns a move for everybody who is here.
+	// LocalPresence returns a presence change for everybody who is here.
 	LocalPresence() []entity.PresenceChange
-	// ApplyRemotePresence takes a move on another node. For each node, coming and leaving alternate.
+	// ApplyRemotePresence takes a presence change on another node. For each node, coming and leaving alternate.
 	ApplyRemotePresence(entity.PresenceChange)
 	// SignalsLost says that signals may have been lost.
 	SignalsLost()
@@ -26,20 +26,21 @@ type Sessions interface {
 	SignedOutDevices(*entity.Event) func(device string) bool
 }
 
-// A gossip is a move, or an encoded pb.CarriedNote.
+// gossip is a message between peers outside the log: a presence change, or an encoded heartbeat or
+// batch of signals.
 type gossip struct {
 	presence entity.PresenceChange
 	text     []byte
 }
 
 const (
-	// presenceChangeBytes is about what a move takes.
+	// presenceChangeBytes is about what a presence change takes.
 	presenceChangeBytes = 64
-	// presenceBatchSize bounds the moves in one frame.
+	// presenceBatchSize bounds the presence changes in one frame.
 	presenceBatchSize = 4096
 )
 
-// broadcast adds a note to the streams to all peers.
+// broadcast adds a message to the streams to all peers.
 func (g *group) broadcast(n gossip) {
 	for _, p := range *g.peers.Load() {
 		p.gossip.add(n, presenceChangeBytes+len(n.text))

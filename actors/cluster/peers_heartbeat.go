@@ -11,7 +11,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A Heartbeat is what each node tells the others about itself, four times a second.
+// Heartbeat is the status that each node sends to its peers four times a second.
 type Heartbeat struct {
 	Name     string `json:"name"`
 	Version  string `json:"version"`
@@ -31,7 +31,7 @@ type Heartbeat struct {
 	NodeInfo
 }
 
-// NodeInfo is what a node says of the parts that this package does not know.
+// NodeInfo is the part of a Heartbeat that the server supplies.
 type NodeInfo struct {
 	Settings    string    `json:"settings"`  // a hash of what has to be the same on all nodes
 	HasFiles    bool      `json:"has_files"` // it has compared them since it could last have missed one
@@ -41,7 +41,7 @@ type NodeInfo struct {
 	Backup      time.Time `json:"backup,omitzero"` // its last one
 }
 
-// receivedHeartbeat is the last pulse of a peer.
+// receivedHeartbeat is a peer's latest heartbeat and its time of arrival.
 type receivedHeartbeat struct {
 	Heartbeat
 	at      time.Time
@@ -51,7 +51,7 @@ type receivedHeartbeat struct {
 
 const (
 	heartbeatInterval = 250 * time.Millisecond
-	// livenessTimeout is how old the last pulse of a node may be that counts as running.
+	// livenessTimeout is how old the last heartbeat of a node may be that counts as running.
 	livenessTimeout = 2 * time.Second
 	// downTimeout is when its people count as gone, and when a node that has lost the leader sends its own away. Several elections.
 	downTimeout = 5 * time.Second
@@ -71,7 +71,7 @@ func (p *peer) silence() time.Duration {
 
 func (p *peer) alive() bool { return p.lastHeartbeat.Load() != nil && p.silence() < livenessTimeout }
 
-// heartbeatOf returns the pulse of a member that is running, or nil.
+// heartbeatOf returns the heartbeat of a member that is running, or nil.
 func (g *group) heartbeatOf(id uint64) *Heartbeat {
 	if id == g.identity.ID {
 		return g.heartbeat.Load()
@@ -84,7 +84,7 @@ func (g *group) heartbeatOf(id uint64) *Heartbeat {
 
 func (g *group) alive(id uint64) bool { return g.heartbeatOf(id) != nil }
 
-// runHeartbeats sends pulses and does what follows from those of others, until ctx ends.
+// runHeartbeats sends heartbeats and does what follows from those of others, until ctx ends.
 func (g *group) runHeartbeats(ctx context.Context) {
 	for trimmed := time.Now(); sleep(ctx, heartbeatInterval); {
 		g.updateHeartbeat()
@@ -123,7 +123,7 @@ func (g *group) updateHeartbeat() {
 			p.Indexed = math.MaxUint64
 		}
 		p.Time, p.Ready, p.NodeInfo = g.Now().UTC(), g.Ready() == nil, g.Describe()
-		p.HasFiles = p.HasFiles && g.sinceLeaderContact() < livenessTimeout // After a pause, this pulse comes before Met.
+		p.HasFiles = p.HasFiles && g.sinceLeaderContact() < livenessTimeout // After a pause, this heartbeat comes before OnReconnect.
 	}
 	p.Unfit = !g.begun.Load() || p.DiskLow || g.leaving.Load() || g.clockIsSkewed() || len(g.DB.Damaged()) > 0
 	g.heartbeat.Store(p)

@@ -13,7 +13,7 @@ import (
 	"kith/storage"
 )
 
-// A raftState is what a running node tells one that may be its last survivor.
+// raftState is a running node's answer to a node that is about to recover the cluster.
 type raftState struct {
 	ID, Leader uint64
 	Last       raft.EntryID

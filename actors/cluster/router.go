@@ -11,14 +11,14 @@ import (
 // A router keeps the commands of this node until the log has their answers. It sends them to the leader in the order in
 // which they came, because a client may have several on their way.
 //
-// A line to a leader is attached when this node has passed on every entry that can answer what was sent over earlier
-// lines. So the commands that are still open then were never run, and never will be. They are sent again, and each takes
+// A connection to a leader is attached when this node has passed on every entry that can answer what was sent over earlier
+// connections. So the commands that are still open then were never run, and never will be. They are sent again, and each takes
 // effect once, with or without a request id.
 type router struct {
 	id   uint64        // drawn at each start, so that answers from before it find no call
 	seen atomic.Uint64 // the last entry that this node has passed on
 
-	mu     sync.Mutex    // guards what is below; held while a line is used
+	mu     sync.Mutex    // guards what is below; held while a connection is used
 	first  uint64        // the number of open[0]
 	open   []pendingCall // the first one is not answered
 	conn   leaderConn    // nil: there is no leader
@@ -33,7 +33,8 @@ type pendingCall struct {
 	sent bool
 }
 
-// A leaderConn takes commands to the leader, in order. If it loses one, it loses all later ones. send must not block.
+// leaderConn carries commands to the leader in order. If it loses one, it loses all later ones.
+// send must not block.
 type leaderConn interface {
 	send(call *entity.Call, t host.CallID, seen uint64)
 }
@@ -62,7 +63,7 @@ func (r *router) submit(call *entity.Call, done func(entity.Result)) *entity.Err
 	return nil
 }
 
-// send sends an open command, if there is a line. r.mu is held.
+// send sends an open command, if there is a connection. r.mu is held.
 func (r *router) send(i int) {
 	if o := &r.open[i]; r.conn != nil && o.call != nil {
 		if o.sent {
@@ -73,7 +74,7 @@ func (r *router) send(i int) {
 	}
 }
 
-// attach sends all open commands over a new line, unless that has ended meanwhile.
+// attach sends all open commands over a new connection, unless that has ended meanwhile.
 func (r *router) attach(l leaderConn, ended func() bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -136,7 +137,7 @@ func (r *router) refuse(closed bool) {
 	}
 }
 
-// state returns about how many commands are open, whether there is a line, and how many commands were sent again.
+// state returns about how many commands are open, whether there is a connection, and how many commands were sent again.
 func (r *router) state() (open int, attached bool, again uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

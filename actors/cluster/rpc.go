@@ -109,7 +109,7 @@ func (g *group) onQuorum(do func(*peer) error) error {
 	return nil
 }
 
-// leaderRPCs are the questions of this package for the leader.
+// leaderRPCs holds this package's remote calls to the leader.
 type leaderRPCs struct {
 	tenants func(map[string]uint64) (struct{}, error)
 	invite  func(invitationRecord) (struct{}, error)
@@ -143,7 +143,7 @@ func (a *leaderRPCs) register(n *Node) {
 	})
 }
 
-// RecordAudit is host.Core.Inspect.
+// RecordAudit is host.Core.RecordAudit.
 func (n *Node) RecordAudit(i entity.AuditRecord) error {
 	if _, err := n.rpcs.audit(i); err != nil {
 		return err
@@ -160,7 +160,7 @@ func (n *Node) AcceptClock() error {
 	return err
 }
 
-// PendingEvents is host.Core.Owed.
+// PendingEvents is host.Core.PendingEvents.
 func (n *Node) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) ([]entity.JournalEntry, error) {
 	return n.rpcs.pendingEvents(pendingEventsRequest{consumer, tenant, hurry})
 }

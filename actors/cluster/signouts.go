@@ -12,7 +12,7 @@ import (
 // that late. So each call names the last entry that its node had passed on, and is refused if a later one has signed its device
 // out. By the time the caller learns that, their node knows it too.
 
-// signOutLog has the latest ones that this node has applied. Its zero value knows none.
+// signOutLog holds the most recent sign-outs that this node has applied. The zero value is empty.
 type signOutLog struct {
 	signedOut func(*entity.Event) func(device string) bool
 	last      atomic.Uint64 // the entry of the newest

@@ -15,7 +15,7 @@ import (
 	"kith/actors/sim"
 )
 
-// A simNode is a group in one thread. Its machine, router, courier and reception are real. It replaces the goroutines of
+// A simNode is a group in one thread. Its machine, router, publisher and proposer are real. It replaces the goroutines of
 // group.go and leader.go by tasks and events, and their streams by those below.
 type simNode struct {
 	*rafttest.Node

@@ -44,7 +44,8 @@ func (g *group) sendCopy(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// deadlineWriter gives up a receiver that reads nothing for a minute: a copy keeps the log, and the files of deleted data.
+// deadlineWriter drops a receiver that reads nothing for a minute, because a running copy pins the
+// log and the files of deleted data.
 type deadlineWriter struct{ http.ResponseWriter }
 
 func (p deadlineWriter) Write(b []byte) (int, error) {
@@ -112,7 +113,7 @@ func fetchInto(ctx context.Context, l *transport, c *identity, addr, dir string)
 	return errors.Join(storage.Receive(stallReader{resp.Body, stalled}, dir, c.Cluster), resp.Body.Close())
 }
 
-// stallReader puts off a timer whenever it is read.
+// stallReader resets a stall timer on each read.
 type stallReader struct {
 	io.ReadCloser
 	stalled *time.Timer

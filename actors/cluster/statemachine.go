@@ -11,7 +11,7 @@ import (
 	"kith/storage"
 )
 
-// A stateMachine is the store as Raft sees it.
+// stateMachine applies Raft entries to the store.
 type stateMachine struct {
 	db         *storage.DB
 	router     uint64 // of this node
@@ -59,7 +59,8 @@ func (m *stateMachine) Apply(from raft.Entry) (err error) {
 // Sync implements raft.StateMachine.
 func (m *stateMachine) Sync() error { return m.db.Sync() }
 
-// A publisher passes on entries and signals, each when those before it have been. One goroutine uses it.
+// publisher delivers applied entries and signals to sessions, in log order. It is not safe for
+// concurrent use.
 type publisher struct {
 	replica *host.Replica
 	router  *router
@@ -67,7 +68,7 @@ type publisher struct {
 	waiting []publishJob // in the order in which they came
 }
 
-// An publishJob is an entry, or something that has to wait for one.
+// publishJob is an entry to publish, or a function to run after an entry is published.
 type publishJob struct {
 	index uint64
 	entry *entry

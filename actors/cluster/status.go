@@ -31,7 +31,7 @@ type NodeStatus struct {
 	AwayMs  int64  `json:"away_ms,omitempty"` // at least
 	Problem string `json:"problem,omitempty"` // why it cannot be reached
 	Ready   bool   `json:"ready"`
-	Behind  uint64 `json:"behind"`   // entries, by pulses that are up to a quarter of a second apart
+	Behind  uint64 `json:"behind"`   // entries, by heartbeats that are up to a quarter of a second apart
 	AheadMs int64  `json:"ahead_ms"` // its machine's clock, of this one's
 	Version string `json:"version"`
 	DiskLow bool   `json:"disk_low"`

@@ -28,7 +28,7 @@ import (
 // All members have the same key, and accept only that one. There is no authority, no name and no date in it: a node
 // with a wrong clock or a new address still gets in, and whoever is a member has the whole store anyway.
 
-// A transport is how a node makes requests to others.
+// transport makes authenticated requests to other nodes.
 type transport struct {
 	cluster, id uint64 // 0 before it has joined
 	addr        string // at which the others reach it
@@ -57,7 +57,7 @@ const (
 
 var errWrongKey = errors.New("it has another key: it belongs to another cluster, or has another cluster.secret_file")
 
-// newTransport returns a link with the cluster's key.
+// newTransport returns a transport with the cluster's key.
 func newTransport(seed []byte) (*transport, error) {
 	key := ed25519.NewKeyFromSeed(seed)
 	template := &x509.Certificate{}
@@ -72,7 +72,7 @@ func pinOf(key ed25519.PrivateKey) [sha256.Size]byte {
 	return sha256.Sum256(key.Public().(ed25519.PublicKey))
 }
 
-// pinnedTransport returns a link to whoever has the key with a hash.
+// pinnedTransport returns a transport to whoever has the key with a hash.
 func pinnedTransport(pin [sha256.Size]byte, own ...tls.Certificate) *transport {
 	l := &transport{pin: pin, own: own}
 	client := func(dialer *net.Dialer) *http.Client {
@@ -121,7 +121,7 @@ type address struct {
 	addr string
 }
 
-// remoteError is the error with which another node has answered.
+// remoteError is an error returned by another node.
 type remoteError struct {
 	status int
 	why    entity.Error

@@ -12,25 +12,25 @@ import (
 )
 
 const (
-	// maxUnauthenticated bounds the connections that have not shown the key. That of a member is one of them for two round trips.
+	// maxUnauthenticated limits peer connections that have not finished the handshake.
 	maxUnauthenticated = 128
-	// maxPendingJoins bounds the applications of strangers that are being decided. Each takes a member's connection to the leader.
+	// maxPendingJoins bounds the join requests of unauthenticated peers that are being decided. Each takes a member's connection to the leader.
 	maxPendingJoins = 8
 )
 
-// A peerListener is the listener for other nodes. It keeps strangers from using up the connections of members: it always accepts,
-// and makes room by closing the oldest stranger from the address that has most. With one limit for all, whoever reached
-// the port could keep the members out.
+// peerListener accepts connections from other nodes. Unauthenticated connections have a separate
+// limit, so they cannot lock members out. At that limit it closes the oldest connection of the
+// address that has the most.
 type peerListener struct {
 	net.Listener
 	members chan struct{} // has an element for each connection that was let in
-	joins   chan struct{} // and for each application
+	joins   chan struct{} // and for each join request
 
-	mu              sync.Mutex  // guards strangers, and the field member of all guests
+	mu              sync.Mutex  // guards unauthenticated, and the field member of all connections
 	unauthenticated []*peerConn // the oldest first
 }
 
-// A peerConn is a connection that a porch has accepted.
+// peerConn is an inbound connection from another node.
 type peerConn struct {
 	net.Conn
 	listener *peerListener
@@ -57,7 +57,7 @@ func (p *peerListener) Accept() (net.Conn, error) {
 	return pc, nil
 }
 
-// add adds a stranger, and returns the one that has to go for it, or nil.
+// add adds an unauthenticated peer, and returns the one that has to go for it, or nil.
 func (p *peerListener) add(pc *peerConn) (evicted *peerConn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -74,7 +74,7 @@ func (p *peerListener) add(pc *peerConn) (evicted *peerConn) {
 	return evicted
 }
 
-// drop reports whether a guest was among the strangers. mu is held.
+// drop reports whether a connection was among the unauthenticated peers. mu is held.
 func (p *peerListener) drop(pc *peerConn) bool {
 	i := slices.Index(p.unauthenticated, pc)
 	if i >= 0 {
@@ -124,7 +124,7 @@ func (pc *peerConn) Close() error {
 	return pc.Conn.Close()
 }
 
-// limitUnauthenticated gives a stranger little time for the rest of a request, and no second one.
+// limitUnauthenticated gives an unauthenticated peer little time for the rest of a request, and no second one.
 func limitUnauthenticated(w http.ResponseWriter) {
 	w.Header().Set("Connection", "close")
 	c := http.NewResponseController(w)

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// An sendQueue has what waits to be written to a stream. Adding never blocks. If too much waits, the stream ends: what comes
-// after a loss must not arrive as if there had been none.
+// sendQueue buffers the items for one stream. Adding never blocks. On overflow the stream ends, so
+// the receiver never sees a silent gap.
 type sendQueue[T any] struct {
 	limit int // of the weights that wait
 	more  chan struct{}

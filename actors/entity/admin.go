@@ -44,8 +44,8 @@ func EntitiesAfter(rows Reader, last Ref, limit int) (next []Ref, err error) {
 	return next, err
 }
 
-// A TableStats counts the rows of each table, a piece at a time. Keys begin with their entity, so nothing
-// but reading all of them tells. The zero Census is at the beginning.
+// TableStats counts the rows and bytes of each table incrementally. Keys are sorted by entity, so
+// this takes a full scan. The zero value starts at the first row.
 type TableStats struct {
 	Shards int // that are counted completely
 	Done   bool
@@ -91,7 +91,7 @@ func (s TableSize) plus(more TableSize) TableSize {
 	return TableSize{s.Rows + more.Rows, s.Bytes + more.Bytes}
 }
 
-// Size returns the size of a table. Until the Census is done, it assumes that all shards are like those
+// Size returns the size of a table. Until the TableStats is done, it assumes that all shards are like those
 // that it has counted; within the first one it returns what it has seen.
 func (c *TableStats) Size(t *pb.Table) TableSize {
 	if c.Shards == 0 {
@@ -110,13 +110,13 @@ func (r *Registry) TableSchemas() map[string]*pb.Table {
 	return all
 }
 
-// A DumpedRow is a decoded row of an entity.
+// DumpedRow is a decoded row of an entity, as returned by Dump.
 type DumpedRow struct {
 	Table string
 	Key   []KeyPart
 	Row   proto.Message // a pb.Event for rows of the log; nil: it cannot be decoded
 	Fault string        // why it cannot be decoded
-	Place []byte        // for the next call of Show, which continues after this row
+	Place []byte        // for the next call of Dump, which continues after this row
 }
 
 // Dump calls yield with the rows of an entity until it returns false. If table is empty, it
@@ -145,7 +145,7 @@ func (r *Registry) Dump(rows Reader, ref Ref, table string, place []byte, yield 
 	})
 }
 
-// A dumper is the state of one Show.
+// dumper holds the state of one call of Dump.
 type dumper struct {
 	verifier
 	view *View
@@ -202,18 +202,18 @@ func (s *dumper) event(seq uint64) (row proto.Message, err error) {
 	return s.view.Event(seq).Wire(), nil
 }
 
-// An AuditRecord says that an operator has looked at data about people.
+// AuditRecord records that an operator accessed personal data.
 type AuditRecord struct {
 	At       time.Time
 	Operator string // their account on the server's machine
 	Tenant   string // empty: all tenants
 	Reason   string // in their words
-	About    string // a Ref, if it was only one entity; never a user id, because inspections outlive an erasure
+	About    string // a Ref, if it was only one entity; never a user id, because audit records outlive an erasure
 }
 
 var auditLog = TableBy[pb.InspectionKey]()
 
-// ReadAuditLog yields all inspections, the latest first, with their numbers.
+// ReadAuditLog yields all audit records, the latest first, with their numbers.
 func ReadAuditLog(rows Reader, yield func(number uint64, i AuditRecord) bool) error {
 	prefix := nodeKey(auditLog.num)
 	var bad error
@@ -227,7 +227,7 @@ func ReadAuditLog(rows Reader, yield func(number uint64, i AuditRecord) bool) er
 	return errors.Join(err, bad)
 }
 
-// Row returns the write that stores an inspection.
+// Row returns the write that stores an audit record.
 func (i AuditRecord) Row(number uint64) Write {
 	val, err := (&pb.Inspection{At: i.At.UnixMilli(), Operator: i.Operator, Tenant: i.Tenant, Reason: i.Reason, About: i.About}).MarshalVT()
 	if err != nil {

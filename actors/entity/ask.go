@@ -56,7 +56,7 @@ type Answer[Resp proto.Message] struct {
 	Err   *Error // nil if there is a reply
 }
 
-// A PendingAsk is a query to another entity whose answer a Step needs.
+// PendingAsk is a query to another entity whose answer a Step needs.
 type PendingAsk struct {
 	Method *Method
 	To     Ref
@@ -89,7 +89,7 @@ func (a Answers) Add(questions []*PendingAsk) {
 	}
 }
 
-// askAbort is the panic that aborts a Step until its questions are answered.
+// askAbort is the panic value that aborts a Step until its asks are answered.
 type askAbort []*PendingAsk
 
 // ask returns a question. In a query it is answered at once; in a command it is answered if

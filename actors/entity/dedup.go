@@ -16,7 +16,7 @@ import (
 )
 
 // dedupCache stores the results of commands with request ids, so that a retry gets the first
-// result. Most are stored in the log (see replies). The others, for instance of commands
+// result. Most are stored in the log (see replyIndex). The others, for instance of commands
 // that emit nothing, have rows of their own. These are in buckets of time, so that expired
 // ones are deleted as a range. For each user who sends a request, the hashes of their recent
 // ones are loaded once, as a set: a request that is not in it is new, and only one that is
@@ -34,14 +34,14 @@ type dedupCache struct {
 	replies replyIndex
 }
 
-// bucketSet has the requests of one bucket by the loaded users. It may have more than were made,
-// because each one that is found here is then read.
+// bucketSet holds the fingerprints of the loaded users' requests in one time bucket. False
+// positives are harmless, because each hit is confirmed by a read.
 type bucketSet struct {
 	bucket       uint32
 	fingerprints map[uint64]struct{}
 }
 
-// userCoverage says whether all requests of a user since a bucket are in seen. If whole is false,
+// userCoverage records from which bucket on a user's requests are cached. complete is false if
 // there were too many.
 type userCoverage struct {
 	from     uint32
@@ -57,13 +57,13 @@ type requestKey struct {
 // fingerprint returns a hash of the key for the sets.
 func (k requestKey) fingerprint() uint64 { return k.hash ^ mix(k.user) }
 
-// requestRecord is a request with its result.
+// requestRecord is a stored request and its reply.
 type requestRecord struct {
 	key     requestKey
 	bucket  uint32
 	request uint32 // hash of the canonical request
 	reply   []byte
-	listed  []byte // of user 0: see replies
+	listed  []byte // of user 0: see replyIndex
 	version uint64
 }
 
@@ -250,10 +250,10 @@ func decodeRequestRecord(k requestKey, bucket uint32, val []byte) *requestRecord
 	return &requestRecord{key: k, bucket: bucket, request: row.Request, reply: row.Reply}
 }
 
-// A storagePlan says how the result of a Step is stored.
+// storagePlan says where the reply of a Step is stored.
 type storagePlan struct {
 	inLog bool      // in its last event
-	moves bool      // this Step finishes a stretch of the log
+	moves bool      // this Step finishes a segment of the log
 	until time.Time // when the first new row expires; zero: there is none
 }
 
@@ -392,7 +392,7 @@ func (q *dedupCache) erase(tx *Tx, user uint64) {
 	}
 }
 
-// dropRange drops the pending requests whose rows are deleted by a cut.
+// dropRange drops the pending requests whose rows are deleted by a range delete.
 func (q *dedupCache) dropRange(m *Memory, c rangeDelete) {
 	table := rowKey(nil, m.ref, requestTable.num, nil)
 	if len(q.pending) == 0 || c.upper != nil && bytes.Compare(c.upper, table) <= 0 || bytes.Compare(c.lower, prefixEnd(table)) >= 0 {

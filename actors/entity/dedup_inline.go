@@ -17,9 +17,9 @@ import (
 // replyIndex finds retried requests whose results are stored in the log. The row of the last
 // event that a command emits also has a hash of the request and the reply. That takes a few
 // bytes. A row for each request would cost half as much as the message itself, because its
-// key is a hash and every compaction moves it. The log is divided into stretches; for each
+// key is a hash and every compaction moves it. The log is divided into segments; for each
 // finished one, a row lists its requests. So a loaded entity only reads these rows and the
-// last stretch, and not the log of a whole day.
+// last segment, and not the log of a whole day.
 //
 // The log is kept when a person is erased, so it must not contain more about them: the event
 // must have the caller as its author anyway, and the reply may only have numbers. If an event
@@ -30,44 +30,44 @@ type replyIndex struct {
 	lists  []segmentList   // the rows that list requests
 	old    []uint64        // their requests, sorted; see pack
 	recent []uint64        // the requests of the latest lists, sorted
-	last   []replyLocation // the requests of the last stretch, in order
+	last   []replyLocation // the requests of the last segment, in order
 }
 
 // bytes returns the size of the lists.
 func (a *replyIndex) bytes() int { return 8*(cap(a.old)+cap(a.recent)) + 16*(cap(a.last)+cap(a.lists)) }
 
-// segmentList is a row with the requests of a stretch of the log.
+// segmentList identifies the row that lists the requests of one log segment.
 type segmentList struct {
 	segment uint64
 	bucket  uint32 // of the latest of them
 }
 
-// replyLocation is an event that has the result of a request.
+// replyLocation identifies the event that holds a request's reply.
 type replyLocation struct {
 	seq         uint64
-	fingerprint uint32 // the lower half of the key's word
+	fingerprint uint32 // the lower half of the key's fingerprint
 	bucket      uint32
 }
 
 const (
-	// segmentEvents is the number of events in a stretch of the log. 64: a loaded entity reads
+	// segmentEvents is the number of events in a segment of the log. 64: a loaded entity reads
 	// half as many on average, in about 10 µs, and a message costs a 64th of a row more.
 	segmentEvents = 64
 	// maxLists is the largest number of lists. Those of 65,536 events take half a megabyte of
 	// memory. If there are more, requests get rows of their own until some lists expire.
 	maxLists = 1024
-	// maxRecent is how many requests are in young before they are merged into old.
+	// maxRecent is how many requests are in recent before they are merged into old.
 	maxRecent = 4096
 	// maxInlineReplyBytes is the largest reply that is stored in the log.
 	maxInlineReplyBytes = 64
 	// searchStep is how far a search first looks from the expected place. 16: two cache lines.
 	searchStep = 16
-	// listEntryBytes is the size of a request in a list: half of its word, and the position of its
-	// event in the stretch.
+	// listEntryBytes is the size of a request in a list: half of its fingerprint, and the position of its
+	// event in the segment.
 	listEntryBytes = 5
 )
 
-// pack encodes a request in memory: half of its word, and half of its event's seq.
+// pack encodes a request in memory: half of its fingerprint, and half of its event's seq.
 func pack(fingerprint uint32, seq uint64) uint64 {
 	return uint64(fingerprint)<<32 | uint64(uint32(seq))
 }
@@ -134,8 +134,8 @@ func (a *replyIndex) find(m *Memory, scratch func() *Tx, asked *requestRecord, o
 	return found
 }
 
-// interpolationSearch returns the index of the first request in a sorted slice whose word is not smaller.
-// Words are hashes, so it begins where the word would be if they were spread evenly. A binary
+// interpolationSearch returns the index of the first request in a sorted slice whose fingerprint is not smaller.
+// Words are hashes, so it begins where the fingerprint would be if they were spread evenly. A binary
 // search would read all over the slice, which is seldom in the CPU's caches: 0.7 → 0.4 µs for
 // 20,000 requests, BenchmarkSearch.
 func interpolationSearch(packed []uint64, fingerprint uint32) int {
@@ -215,7 +215,7 @@ func (a *replyIndex) addList(l segmentList, requests []byte) {
 	}
 }
 
-// latest returns the last bucket of a result in the last stretch.
+// latest returns the last bucket of a result in the last segment.
 func (a *replyIndex) latest() (bucket uint32) {
 	for _, e := range a.last {
 		bucket = max(bucket, e.bucket)
@@ -223,7 +223,7 @@ func (a *replyIndex) latest() (bucket uint32) {
 	return bucket
 }
 
-// list returns the list of a finished stretch, or nil if all of its requests have expired.
+// list returns the list of a finished segment, or nil if all of its requests have expired.
 func (a *replyIndex) list(segment uint64, oldest uint32) (l segmentList, requests []byte) {
 	l.segment, l.bucket = segment, a.latest()
 	packed := make([]uint64, 0, len(a.last))
@@ -259,14 +259,14 @@ func merge(sorted, more []uint64) []uint64 {
 	return sorted
 }
 
-// drop removes the requests of rewritten or deleted events from the last stretch.
+// drop removes the requests of rewritten or deleted events from the last segment.
 func (a *replyIndex) drop(gone []seqRange) {
 	for _, s := range gone {
 		a.last = slices.DeleteFunc(a.last, func(e replyLocation) bool { return e.seq >= s.from && e.seq <= s.through })
 	}
 }
 
-// A seqRange is a range of the log.
+// seqRange is an inclusive range of a log.
 type seqRange struct{ from, through uint64 }
 
 // saveInlineReplies saves the results in events before this Step deletes them. The reads are not

@@ -185,7 +185,7 @@ func TestInlineReply_SurvivesClockSetBack(t *testing.T) {
 	w.env.Now = start.Add(time.Hour)
 	w.must(Revise(1, "z")) // The first result is to be had again.
 	wantRepeat(t, "the last", w.request(ann, "r", Say("y")), entity.SegmentEvents+2)
-	// The list of the first stretch is gone, for whoever remembers it, too.
+	// The list of the first segment is gone, for whoever remembers it, too.
 	second := w.call(ann, &TallyRequest{CounterId: 1, RequestId: fmt.Sprint(start.Unix()), Acts: []*Act{Say("x")}})
 	cold := spell(entity.NewMemory(one, w.open).Step(w.reg, second, w.env))
 	if warm := spell(w.step(second)); warm != cold {

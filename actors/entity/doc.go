@@ -1,27 +1,46 @@
-// Package entity is the pure kernel of the server.
+// Package entity is the server's deterministic kernel.
 //
-// An entity is a user or a conversation: a single-writer state machine with
-// rows of its own and a log of events. A feature teaches entities new methods.
-// The kernel runs one method at a time:
+// An entity, such as a user or a conversation, is a single-writer state machine with its own rows
+// and event log. Features add methods to entities. A Step runs one command:
 //
 //	Call ──▶ Before hooks ──▶ handler ──▶ After hooks ──▶ Outcome
-//	             (reads and writes through one Tx)
+//	              (reads and writes through one Tx)
 //
-// Step is a function: the same rows and the same Call give the same Outcome,
-// bytes included. It starts no goroutine, reads no clock and sends nothing.
-// Its caller (an actor in production, a seeded loop in tests) first makes Outcome.Writes
-// durable, and only then releases the reply, the events and the tells.
+// A Step starts no goroutine, reads no clock and does no I/O of its own. Its caller, package host,
+// makes Outcome.Writes durable before it releases the reply, the events and the tells.
 //
-// The kernel keeps these rules. For each there is a test that fails if it is broken:
+// # Guarantees
 //
-//   - The same rows and the same call give the same outcome. The time is an input: Turn.Now.
-//   - A Tx can only access the rows of one entity.
+//   - The same rows, call and [Env] give the same outcome, byte for byte.
+//   - A Tx accesses the rows of one entity only.
 //   - A Step that is refused or panics changes nothing.
-//   - A retried request gets the first result. With another body it is a conflict.
-//   - A tell takes effect once, in order for each pair of entities, however often it arrives.
-//   - Seqs begin at 1, have no gaps, and are never reused.
-//   - A message's body is stored in one row. Other rows refer to it by seq, and it is joined
-//     after checking what the reader may see.
-//   - Rows must not be modified after they were stored.
-//   - The policy of the tenant limits what a Step may read and write.
+//   - A retried request gets the first result. Reusing its id with another body is a conflict.
+//   - A tell takes effect exactly once, in order for each pair of entities.
+//   - Seqs start at 1, have no gaps, and are never reused.
+//   - A message body is stored in one row. Other rows refer to it by seq, and it is joined after
+//     the reader's access is checked.
+//   - Stored rows are immutable in memory; edit a copy.
+//   - The tenant's policy (package policy) limits the reads and writes of a Step.
+//
+// # Files
+//
+// Used by features:
+//
+//	feature*                declaring handlers, hooks and kinds of entity
+//	tx, view*, table*       reading and writing rows
+//	log*                    events, read scopes, replay and positions
+//	ask, tell, timer        querying other entities, commanding them, and scheduling
+//	ref, ids, secret        addresses, id validation and keyed hashes
+//	error, limits, paging   client errors, shared policy keys and cursors
+//	rooms, timezone         room presence and quotas; time zones
+//
+// Used by the host and the gateway:
+//
+//	registry*               the table of methods, checked against the .proto files
+//	call, step, memory      running a call on a loaded entity
+//	dedup*                  idempotent retries by request id
+//	journal*                consumers of events, and the search index
+//	sweep, privacy*         expiry, erasure and data export
+//	store, key, marshal     the storage interface, key layout, and encoding between nodes
+//	admin, verify*          browsing and checking a store
 package entity

@@ -25,7 +25,7 @@ type Feature struct {
 	SimHints SimHints
 }
 
-// A SimHints tells the simulation how to make random requests that succeed. Servers ignore it.
+// SimHints tells the simulation how to generate requests that succeed. Servers ignore it.
 type SimHints struct {
 	// Values has the usual values of request fields, by field name: texts, numbers, or names
 	// of an enum's values.

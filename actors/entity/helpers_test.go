@@ -34,8 +34,8 @@ const (
 	countTable    = 0x7F00
 )
 
-// A fixture is a store and the entities on it, whose Steps are committed one by
-// one unless the test holds them back.
+// fixture is a store with entities. It commits each Step at once, unless the test holds commits
+// back.
 type fixture struct {
 	*testing.T
 	reg      *entity.Registry

@@ -12,15 +12,15 @@ import (
 	"kith/actors/policy"
 )
 
-// A Consumer does something outside of Steps with what has happened: it tells another server, or
-// keeps an index. It gets the events of each entity in order and at least once, after they are
-// durable, and never holds up a commit. Package host runs it.
+// Consumer declares a reader of the journal, such as webhooks or the search index. It receives each
+// entity's durable events in order and at least once, and never delays a commit. Package host runs
+// it.
 type Consumer struct {
 	Name     string          // "webhooks"; how far it has come is stored under this name
 	Events   []proto.Message // it gets events of these types
-	Backfill bool            // a new follower also gets all events that are still in the logs
+	Backfill bool            // a new consumer also gets all events that are still in the logs
 	Index    *Index          // set if it keeps the index; then the host runs it without a handler
-	// StartEvent is a type of event. The follower gets nothing of a tenant before the first one, so it costs nothing
+	// StartEvent is a type of event. The consumer gets nothing of a tenant before the first one, so it costs nothing
 	// where it is not used. nil: it follows from the start.
 	StartEvent proto.Message
 	// Concurrent gives it each event without waiting for the one before, and lets it take its time. Its events never move to
@@ -32,14 +32,14 @@ type Consumer struct {
 	number uint64
 }
 
-// MaxConcurrentEvents bounds the events that a Follower with Together has at one time. 131,072: what the busiest server has in
+// MaxConcurrentEvents bounds the events that a Consumer with Concurrent has at one time. 131,072: what the busiest server has in
 // four seconds, and about 20 MB.
 const MaxConcurrentEvents = 128 << 10
 
-// ConsumedBy declares a follower.
+// ConsumedBy declares a consumer.
 func ConsumedBy(f Consumer) Part { return Part{consumer: &f} }
 
-// addConsumers adds the followers of the features.
+// addConsumers adds the consumers of the features.
 func (r *Registry) addConsumers(features []Feature) (errs []error) {
 	for _, f := range features {
 		for _, p := range f.Parts {
@@ -71,21 +71,21 @@ func (r *Registry) addConsumers(features []Feature) (errs []error) {
 	return errs
 }
 
-// Consumer returns the follower with a name, or nil.
+// Consumer returns the consumer with a name, or nil.
 func (r *Registry) Consumer(name string) *Consumer { return r.consumers[name] }
 
-// Consumes reports whether the follower gets events of a type.
+// Consumes reports whether the consumer gets events of a type.
 func (f *Consumer) Consumes(eventType uint32) bool { return f.types[eventType] }
 
-// StartsWith reports whether a type of event is that of From.
+// StartsWith reports whether a type of event is that of StartEvent.
 func (f *Consumer) StartsWith(eventType uint32) bool {
 	return f.StartEvent != nil && f.from == eventType
 }
 
-// To returns the address of a follower in the outbox.
+// To returns the address of a consumer in the outbox.
 func (f *Consumer) To(t Tenant) Ref { return Ref{t, pb.Kind_OUTSIDE, f.number} }
 
-// RetryTell returns the tell that stores an event in the outbox until the follower has handled it. Its
+// RetryTell returns the tell that stores an event in the outbox until the consumer has handled it. Its
 // number is the event's seq, so the same event is never stored twice.
 func (f *Consumer) RetryTell(e JournalEntry, now time.Time) *Tell {
 	return &Tell{
@@ -97,14 +97,14 @@ func (f *Consumer) RetryTell(e JournalEntry, now time.Time) *Tell {
 // Store returns the write that stores the tell.
 func (t *Tell) Store() Write { return appendOutbox(nil, []*Tell{t})[0] }
 
-// An JournalEntry is the place of an event in a log.
+// JournalEntry identifies an event by its entity and seq.
 type JournalEntry struct {
 	Ref  Ref
 	Seq  uint64
 	Type uint32 // the number of its type; 0: unknown
 }
 
-// Progress says how far a follower has come.
+// Progress says how far a consumer has come.
 type Progress = pb.Progress
 
 var journals = TableBy[pb.JournalKey]()

@@ -16,19 +16,19 @@ type Index struct {
 	On      pb.Kind
 	Version uint32 // of the rows; an index with another one is built anew
 
-	// Update returns the writes that bring the rows of an entity up to date. Their keys are those of View.Indexed. It should
+	// Update returns the writes that bring the rows of an entity up to date. Their keys are those of View.IndexRow. It should
 	// end after some milliseconds: with more, it is called again when they are stored, with the changes that it has left in
-	// the news. It may get the same news twice, and its view may have later events. The view has no tenant's policy.
+	// the delta. It may get the same delta twice, and its view may have later events. The view has no tenant's policy.
 	Update func(v *View, delta *IndexDelta) (writes []Write, more bool)
 }
 
-// IndexDelta says what has happened in a log.
+// IndexDelta lists the events of one log that the index has not processed yet.
 type IndexDelta struct {
-	Last    uint64   // seq of the last event that the follower wants
+	Last    uint64   // seq of the last event that the consumer wants
 	Changes []uint64 // seqs of those events that are no messages
 }
 
-// Indexer returns the follower that keeps the index, or nil.
+// Indexer returns the consumer that keeps the index, or nil.
 func (r *Registry) Indexer() *Consumer {
 	for _, f := range r.consumers {
 		if f.Index != nil {
@@ -38,7 +38,7 @@ func (r *Registry) Indexer() *Consumer {
 	return nil
 }
 
-// AddToDelta adds an event to the news.
+// AddToDelta adds an event to the delta.
 func (r *Registry) AddToDelta(delta *IndexDelta, e JournalEntry) {
 	if delta.Last = max(delta.Last, e.Seq); r.events.byNumber[e.Type].Class != pb.Class_HISTORY {
 		delta.Changes = append(delta.Changes, e.Seq)
@@ -100,10 +100,10 @@ func (ix *Index) ProgressKey(incarnation uint64) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64([]byte{0xFF, 0xFF}, incarnation), ix.Version)
 }
 
-// deltaPrefix begins the keys of the rows in which an index keeps the news that it has not taken in yet.
+// deltaPrefix begins the keys of the rows in which an index keeps the delta that it has not taken in yet.
 var deltaPrefix = []byte{0xFF, 0xFE}
 
-// IndexDeltaRow returns the write that keeps the news of an entity in an index, or with nil deletes them.
+// IndexDeltaRow returns the write that keeps the delta of an entity in an index, or with nil deletes them.
 func IndexDeltaRow(ref Ref, delta *IndexDelta) Write {
 	w := Write{Key: refKey(slices.Clone(deltaPrefix), ref)}
 	if delta != nil {
@@ -115,7 +115,7 @@ func IndexDeltaRow(ref Ref, delta *IndexDelta) Write {
 	return w
 }
 
-// ReadIndexDeltas yields all news that an index keeps.
+// ReadIndexDeltas yields all deltas that an index keeps.
 func ReadIndexDeltas(index Reader, yield func(Ref, IndexDelta)) error {
 	return index.Scan(deltaPrefix, prefixEnd(deltaPrefix), false, func(key, val []byte) bool {
 		var delta IndexDelta

@@ -24,7 +24,7 @@ type Head struct {
 	At      int64  // time of the last event, in Unix milliseconds
 }
 
-// A ReadScope is the part of a log that a viewer may read. The zero Reach is empty.
+// ReadScope is the part of a log that a viewer may read. The zero value is empty.
 type ReadScope struct {
 	Intervals []*pb.Interval // sorted, inclusive; only the last one may be open (through 0)
 	Hidden    func(seq uint64) bool
@@ -35,7 +35,7 @@ type ReadScope struct {
 	RoomAccess *RoomAccess
 }
 
-// FullScope is the reach of a viewer who may read the whole log.
+// FullScope is the scope of a viewer who may read the whole log.
 var FullScope = ReadScope{Intervals: []*pb.Interval{{From: 1}}}
 
 // Allows reports whether the viewer may read the event at seq.
@@ -139,7 +139,7 @@ func readHead(r Reader, ref Ref) (h Head, last eventRow, err error) {
 	return h, last, err
 }
 
-// Event returns an event of the log, or nil. It does not check who may see it: see Reach.
+// Event returns an event of the log, or nil. It does not check who may see it: see ReadScope.
 func (v *View) Event(seq uint64) *Event {
 	if v.tx != nil {
 		return v.tx.Event(seq)
@@ -173,7 +173,7 @@ func (v *View) walk(from, through uint64, yield func(seq uint64, h *header) bool
 	})
 }
 
-// maxAuthoredBytes is after how much of the log Authored stops. 1 MiB takes about a millisecond.
+// maxAuthoredBytes is after how much of the log MessagesBy stops. 1 MiB takes about a millisecond.
 const maxAuthoredBytes = 1 << 20
 
 // MessagesBy returns the seqs of an author's messages in [from, through], oldest first, and up to where it has looked.
@@ -414,7 +414,7 @@ const maxHidden = 128
 
 // Replay reads at most limit events of a log after a seq, as one viewer may see them, with a
 // Hole for each part that is missing or that they may not see. It does not read the events
-// between the intervals of the viewer's reach. rows is the durable view.
+// between the intervals of the viewer's scope. rows is the durable view.
 func (r *Registry) Replay(rows Reader, ref Ref, viewer Caller, pol *policy.Policy, after uint64, limit int) (page Page) {
 	defer func() { page = recovered(recover(), page) }()
 	v := r.query(rows, ref, viewer, pol)
@@ -471,7 +471,7 @@ func (v *View) checkRecoverable(scope ReadScope, after, head uint64) *Error {
 	return nil
 }
 
-// A pageBuilder is a page that is being read.
+// pageBuilder builds the Page that Replay returns.
 type pageBuilder struct {
 	*View
 	scope ReadScope
@@ -553,7 +553,7 @@ func (r *Registry) Position(rows Reader, ref Ref, viewer Caller, pol *policy.Pol
 
 var origins = OneRow[pb.Origin]()
 
-// epochOf hashes, because a client must not learn a stamp: it counts the commits of everybody.
+// epochOf hashes, because a client must not learn a revision: it counts the commits of everybody.
 func (v *View) epochOf(incarnation, origin uint64) string {
 	var room [len(Secret{}) + 3*8]byte
 	b := append(room[:0], v.reg.secret[:]...)

@@ -14,7 +14,7 @@ import (
 // If the time was behind, events have times that are too early, and would be deleted too soon. The
 // server remembers such times, and Steps count the age of these events from the correction.
 
-// A ClockLag is a time in which the server's time was behind.
+// ClockLag is a period during which the server's clock was behind.
 type ClockLag = pb.Lag
 
 var clockCorrections = OneRow[pb.Past]() // only if there was such a clock
@@ -111,7 +111,7 @@ func (v *View) correctedTime(at int64) int64 {
 	return at
 }
 
-// CorrectedTime returns the time of a row, in Unix milliseconds, as Happened does that of an event.
+// CorrectedTime returns the time of a row, in Unix milliseconds, as EventTime does that of an event.
 func (v *View) CorrectedTime(at int64) time.Time {
 	return time.UnixMilli(min(v.now.UnixMilli(), v.correctedTime(at)))
 }

@@ -28,19 +28,19 @@ type Event struct {
 
 	Audience *Audience // who hears it live; nil in pages
 	LastFor  uint64    // the number of the user for whom this is the last event of the log; 0: nobody; or Everybody
-	Stubbed  bool      // its audience hears only that there is an event: see Registry.Live
+	Stubbed  bool      // its audience hears only that there is an event: see Registry.ForAudience
 
 	header header
 }
 
-// A Redaction hides something of an event from its audience.
+// Redaction says how much of an event is hidden from its live audience.
 type Redaction uint8
 
-// The veils, the thinnest first.
+// The redactions, from weakest to strongest.
 const (
 	RedactNone   Redaction = iota
 	RedactAuthor           // it has no author, not even in the log
-	RedactToStub           // they get pb.Veiled in its place, and read the log if their Reach allows it
+	RedactToStub           // they get pb.Veiled in its place, and read the log if their ReadScope allows it
 )
 
 // ForAudience returns an event as its audience receives it.
@@ -51,7 +51,7 @@ func (r *Registry) ForAudience(e *Event) *Event {
 	return r.stub(e)
 }
 
-// Stub returns the event that stands for another one, which its reader has to ask for.
+// Stub returns a placeholder for e. Clients fetch the real event if they may read it.
 func (v *View) Stub(e *Event) *Event { return v.reg.stub(e) }
 
 func (r *Registry) stub(e *Event) *Event {
@@ -73,15 +73,14 @@ func (e *Event) Ordinal() uint64 { return e.header.ordinal }
 // HasAuthor reports whether the event has had an author. If By is empty all the same, they were erased.
 func (e *Event) HasAuthor() bool { return e.By != "" || e.header.by != 0 }
 
-// An Audience is who hears an event: the sessions of some users, and, where
-// there are too many users to name, whoever watches the log at the moment. It is
-// shared by many events and never changes.
+// Audience is the set of recipients of an event: listed users, the current subscribers of the log's
+// channel, or both. It is immutable and shared between events.
 type Audience struct {
 	Users       []uint64 // by number, sorted
 	Subscribers bool     // also every session that has the log's channel
 }
 
-// AllSubscribers is the audience of what has too many hearers to name.
+// AllSubscribers is the audience of a log that has too many members to list.
 var AllSubscribers = &Audience{Subscribers: true}
 
 // An EventType is a message with an (event) option.
@@ -96,14 +95,15 @@ type EventType struct {
 	after   []func(*Tx, proto.Message) error // its hooks
 }
 
-// A joinedField is a field that is read from another event when it is delivered: its body, or
-// as a string its author.
+// joinedField is an event field that is filled in at delivery with another event's body, or with
+// its author if the field is a string.
 type joinedField struct {
 	field protoreflect.FieldDescriptor
 	seq   protoreflect.FieldDescriptor
 }
 
-// A amendedFields is fields that another event wrote, and the field with its seq.
+// amendedFields lists the fields of an event that a later event wrote, and the field that holds the
+// later event's seq.
 type amendedFields struct {
 	seq    protoreflect.FieldDescriptor
 	fields []protoreflect.FieldDescriptor
@@ -197,7 +197,7 @@ func (ts *eventTypes) of(body proto.Message) *EventType {
 
 // An event row is
 //
-//	format(1) stamp(8, little endian) header body [answer]
+//	format(1) revision(8, little endian) header body [answer]
 //
 // The header is in clear, the body may be sealed by the key that the header
 // names. Seq is in the key. The last event of a command may say what was answered:
@@ -234,28 +234,28 @@ type header struct {
 	keyID   uint64 // 0: the body is plain
 }
 
-// An inlineReply is what an event says of the command that emitted it.
+// inlineReply is a command's reply, stored in the row of its last event for retries.
 type inlineReply struct {
 	fingerprint uint64 // of the request's key
 	request     uint32 // hash of the canonical request
 	reply       []byte
 }
 
-// revisionOffset is where a stamp lies in the value of a row that has one.
+// revisionOffset is where a revision lies in the value of a row that has one.
 const revisionOffset = 1
 
-// PutRevision fills in the stamp of a Stamped write.
+// PutRevision fills in the revision of a write with HasRevision.
 func PutRevision(val []byte, revision uint64) {
 	binary.LittleEndian.PutUint64(val[revisionOffset:], revision)
 }
 
 func getRevision(val []byte) uint64 { return binary.LittleEndian.Uint64(val[revisionOffset:]) }
 
-// maxHeaderBytes bounds the header with format and stamp: 9 fixed bytes, a
+// maxHeaderBytes bounds the header with format and revision: 9 fixed bytes, a
 // class and six varints of at most 10 bytes. What it does not need an answer has.
 const maxHeaderBytes = 9 + 1 + 6*binary.MaxVarintLen64
 
-// appendEvent appends an event row, but for its stamp, which is zero.
+// appendEvent appends an event row, but for its revision, which is zero.
 func appendEvent(b []byte, seq uint64, h *header, body Message) ([]byte, error) {
 	b = append(b, eventFormat, 0, 0, 0, 0, 0, 0, 0, 0)
 	b = append(b, byte(h.class))
@@ -310,7 +310,7 @@ func appendMessage(b []byte, m Message) ([]byte, error) {
 
 var errEventRow = errors.New("an event row is damaged or of a newer format")
 
-// parseEvent splits an event row, but for its stamp and its answer. A row has one
+// parseEvent splits an event row, but for its revision and its answer. A row has one
 // encoding: what appendEvent would not have written is damaged.
 func parseEvent(seq uint64, val []byte) (h header, body []byte, err error) {
 	if len(val) <= classOffset || val[0] != eventFormat {

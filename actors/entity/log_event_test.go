@@ -19,7 +19,7 @@ func TestEventRow_FormatIsGolden(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// format 2, stamp 0x0807060504030201, HISTORY with an answer, number 0x7000, ordinal 3,
+	// format 2, revision 0x0807060504030201, HISTORY with an answer, number 0x7000, ordinal 3,
 	// 300 above prev, at, by 5, key 0, a Said as the body, and the answer.
 	want, err := hex.DecodeString(strings.Join(strings.Fields(string(text)), ""))
 	if err != nil {
@@ -54,7 +54,7 @@ func FuzzParseEvent(f *testing.F) {
 			return
 		}
 		again := entity.AppendEvent(seq, h, body)
-		copy(again[1:9], row[1:9]) // The stamp is not the header's.
+		copy(again[1:9], row[1:9]) // The revision is not the header's.
 		if !bytes.Equal(again, row) {
 			t.Errorf("%x is read as %+v %x, which is written %x", row, h, body, again)
 		}

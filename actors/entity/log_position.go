@@ -2,7 +2,7 @@ package entity
 
 import "kith/actors/policy"
 
-// A Subscription is a log whose events a user receives, other than their own.
+// Subscription is a log, other than the user's own, whose events the user receives.
 type Subscription struct {
 	Ref     Ref
 	JoinSeq uint64 // seq of the event in their own log that says they joined
@@ -30,8 +30,7 @@ func (r *Registry) Subscriptions(rows Reader, viewer Caller, pol *policy.Policy)
 	return all, more, nil
 }
 
-// A LogState is the state of a log, independent of the viewer. It is small, because a node
-// keeps many in memory.
+// LogState is the viewer-independent state of a log. It is small, because a node caches many.
 type LogState struct {
 	Seq           uint64 // of the last event
 	Revision      uint64 // of the last event
@@ -57,7 +56,7 @@ func (s LogState) Position(f Subscription) Position {
 	return Position{Ref: f.Ref, Head: s.Seq, Floor: s.Seq + 1, Epoch: s.Epoch, Revision: s.Revision, PushToMembers: s.PushToMembers, JoinSeq: f.JoinSeq}
 }
 
-// lastRevision returns the stamp of the last event of the log, or 0. It is for queries.
+// lastRevision returns the revision of the last event of the log, or 0. It is for queries.
 func (v *View) lastRevision() uint64 {
 	if last := v.readLast(); last.head.Seq != 0 {
 		return last.last.revision()
@@ -70,8 +69,8 @@ func (v *View) pushToMembers() bool {
 	return named == nil || named(v)
 }
 
-// A InitialPositions has the positions that a connecting device gets: of its user's own log, of the
-// logs that it asked for, and of the user's latest conversations.
+// InitialPositions holds the log positions sent to a connecting device: the user's own log, the
+// requested logs, and the most recent conversations.
 type InitialPositions struct {
 	Positions []Position // the user's own log first, then by their latest events
 	More      bool       // the user is in more conversations
@@ -87,7 +86,7 @@ type Position struct {
 	Revision      uint64 // of the last event of the log
 	PushToMembers bool   // events are sent to all members, and not only to subscribers
 	Since         uint64 // the last seq when the viewer joined; 0: at the beginning
-	JoinSeq       uint64 // seq of the event in the viewer's own log that says they joined; only in a Welcome
+	JoinSeq       uint64 // seq of the event in the viewer's own log that says they joined; only in an InitialPositions
 	Err           *Error // NotFound: there is no such log, or the viewer may not know of it
 	Fault         error  // the cause of an internal Err, for the server's log
 

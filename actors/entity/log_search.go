@@ -27,9 +27,9 @@ func (v *View) LastBy(number uint32, after, through uint64) (seq, ordinal uint64
 	return seq, ordinal
 }
 
-// LastCommitted finds the last event up to a seq whose stamp is at most until, and returns
-// its seq and stamp, or 0 if there is none. Stamps increase with seqs. It is only for
-// queries, because commands see no stamps.
+// LastCommitted finds the last event up to a seq whose revision is at most until, and returns
+// its seq and revision, or 0 if there is none. Revisions increase with seqs. It is only for
+// queries, because commands see no revisions.
 func (v *View) LastCommitted(through, until uint64) (seq, revision uint64) {
 	first := func(row eventRow) bool {
 		seq, revision = row.seq, row.revision()
@@ -39,7 +39,7 @@ func (v *View) LastCommitted(through, until uint64) (seq, revision uint64) {
 	if seq == 0 || revision <= until {
 		return seq, revision
 	}
-	low, lowRevision, high := uint64(0), uint64(0), seq // The stamp at low is at most until, that at high is larger.
+	low, lowRevision, high := uint64(0), uint64(0), seq // The revision at low is at most until, that at high is larger.
 	for low+1 < high {
 		middle := low + (high-low)/2
 		seq = 0

@@ -224,7 +224,7 @@ func TestRewrite_KeepsHeaderAndRemovesOldBody(t *testing.T) {
 	}
 }
 
-// The stamp of an event that is not durable is the committer's to write: its
+// The revision of an event that is not durable is the committer's to write: its
 // entity may rewrite the event meanwhile, and reads nothing there.
 func TestRewrite_WorksOnPendingEvent(t *testing.T) {
 	w := newFixture(t)

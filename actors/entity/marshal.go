@@ -6,7 +6,7 @@ import (
 	"kith/actors/pb"
 )
 
-// Calls and events can be encoded, to send them to another server. Only Call.Gone is not
+// Calls and events can be encoded, to send them to another server. Only Call.Canceled is not
 // encoded, because it has a meaning only in this process.
 
 func encodeRef(r Ref) *pb.CarriedRef {

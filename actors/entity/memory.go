@@ -223,7 +223,7 @@ func (m *Memory) scanOverlay(lower, upper []byte, reverse bool, over map[string]
 	})
 }
 
-// mergeRows scans the rows of a view, without those in cuts, and replaced by those in over.
+// mergeRows scans the rows of a view, without those in range deletes, and replaced by those in over.
 // Values from the view are valid only until yield returns.
 func mergeRows(view Reader, lower, upper []byte, reverse bool, over map[string]*slot, rangeDeletes []rangeDelete, yield func([]byte, *slot) bool) {
 	keys := slices.Collect(maps.Keys(over))
@@ -334,7 +334,7 @@ func (m *Memory) applyWrites(tx *Tx, extra []Write) []Write {
 		m.pending = append(m.pending, pendingRow{m.version, key})
 		w := Write{Key: []byte(key), Val: s.val}
 		if s.hasRevision && !m.Mutant.Is(mutant.RevisionLost) {
-			w.Val, w.HasRevision = bytes.Clone(s.val), true // The stamp is written into the copy while Steps read the original.
+			w.Val, w.HasRevision = bytes.Clone(s.val), true // The revision is written into the copy while Steps read the original.
 		}
 		writes = append(writes, w)
 	}
@@ -351,8 +351,8 @@ func (m *Memory) applyWrites(tx *Tx, extra []Write) []Write {
 	return append(append(writes, tx.index...), extra...)
 }
 
-// originRow returns the row that has the stamp of the log's first commit. Its value is a
-// pb.Origin: the tag of a fixed64 and the eight bytes of the stamp.
+// originRow returns the row that has the revision of the log's first commit. Its value is a
+// pb.Origin: the tag of a fixed64 and the eight bytes of the revision.
 func (m *Memory) originRow() Write {
 	val := make([]byte, 9)
 	val[0] = 1<<3 | 1

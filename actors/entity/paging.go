@@ -9,7 +9,7 @@ import (
 	"kith/actors/pb"
 )
 
-// MaxPageBytes is the maximum Weight of a page. Encoded as JSON, such a page stays below 256 KiB,
+// MaxPageBytes is the maximum EncodedSize of a page. Encoded as JSON, such a page stays below 256 KiB,
 // the maximum size of a frame.
 const MaxPageBytes = 96 << 10
 
@@ -26,7 +26,7 @@ func EncodedSize(m Message) int {
 	return len(encoded) + escapes(encoded)
 }
 
-// MaxEscape is the largest Weight of a byte.
+// MaxEscape is the largest EncodedSize of a byte.
 const MaxEscape = len(`\u0000`)
 
 func escapes(encoded []byte) (more int) {

@@ -239,7 +239,7 @@ func (v *View) RelatedEntities(user string, last []byte, limit int) (places []Re
 	return places, nil
 }
 
-// A linkTable is a table whose keys name other entities.
+// linkTable is a table whose keys refer to other entities.
 type linkTable struct {
 	number uint32
 	key    []pb.Table_Part

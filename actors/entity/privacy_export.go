@@ -98,7 +98,7 @@ func (r *Registry) exportedAt(from Key) int {
 	return slices.IndexFunc(r.exported, func(t exportedTable) bool { return t.Number == number })
 }
 
-// An exporter is the state of one call of Export.
+// exporter holds the state of one call of Export.
 type exporter struct {
 	reg    *Registry
 	who    Caller

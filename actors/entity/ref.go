@@ -36,7 +36,7 @@ func Cell(t Tenant, district uint64) Ref { return Ref{t, pb.Kind_CELL, district}
 // Meeting returns the Ref of a meeting point.
 func Meeting(t Tenant, point uint64) Ref { return Ref{t, pb.Kind_MEETING, point} }
 
-// IsExternal reports whether the Ref is no entity, but a follower or another server.
+// IsExternal reports whether the Ref is no entity, but a consumer or another server.
 func (r Ref) IsExternal() bool { return r.Kind == pb.Kind_OUTSIDE }
 
 func (r Ref) String() string {

@@ -177,9 +177,8 @@ func hasMap(d protoreflect.MessageDescriptor) bool {
 	return look(d)
 }
 
-// Contract is the number of what a server knows: its methods, events and tables, each
-// of which says since when there is one. The first addition after a release raises it,
-// so that servers and clients of different releases can tell what both of them know.
+// Contract is the API version. Each method, event and table declares the version that added it. The
+// first addition after a release increments it.
 const Contract = 1
 
 // checkSince reports what does not say since when it exists.
@@ -222,7 +221,7 @@ const (
 	tableBlock = 8
 )
 
-// numberOwners says who has which number of one kind.
+// numberOwners maps each event or table number to the messages that declare it.
 type numberOwners map[uint32][]string
 
 func (n numberOwners) take(number uint32, name string) { n[number] = append(n[number], name) }

@@ -5,13 +5,13 @@ import "time"
 // Who is in a room and how fast they speak is in no row, so that speaking writes nothing and a crash leaves nobody behind.
 // The gateway knows the first and the host the second.
 
-// A RoomAccess is what the gateway needs to let a viewer into a room.
+// RoomAccess holds the conditions under which the gateway admits a viewer to a room.
 type RoomAccess struct {
 	Capacity int      // the viewer gets in only while fewer people are there
 	Blocked  []uint64 // sorted numbers of the users whom the viewer does not hear
 }
 
-// RoomPresence knows who is in the rooms of this node.
+// RoomPresence reports which users are in which rooms.
 type RoomPresence interface {
 	// InRoom reports whether a user is in a room.
 	InRoom(room Ref, user uint64) bool
@@ -19,13 +19,13 @@ type RoomPresence interface {
 	Occupants(room Ref, after uint64, limit int) (page []Occupant, count int)
 }
 
-// A Occupant is somebody who is in a room.
+// Occupant is a user who is in a room.
 type Occupant struct {
 	User      string
 	JoinOrder uint64 // 1, 2, 3 … in the order of their coming
 }
 
-// A PresenceChange says that somebody has come to a node of a cluster or to a room there, or has left.
+// PresenceChange reports that a user connected to a node, entered a room, or left either.
 type PresenceChange struct {
 	Tenant Tenant
 	User   string

@@ -10,7 +10,7 @@ import (
 )
 
 // A Secret has random bytes of a store, which are the key for hashing the numbers of
-// conversations, and data that must not be stored as it is (see View.Seal). Whoever knows the
+// conversations, and data that must not be stored as it is (see View.KeyedHash). Whoever knows the
 // number of an open conversation can join it, so it must not be possible to compute it from its
 // creator and a request id. Tests and simulations use the zero Secret.
 type Secret [32]byte
@@ -44,7 +44,7 @@ func (s Secret) HashedName(t Tenant, purpose string, parts ...string) string {
 	return "+" + hex.EncodeToString(s.mac(purpose, t, parts...)[:bytes])
 }
 
-// HashPhone is Sealed for a phone number.
+// HashPhone is HashedName for a phone number.
 func (s Secret) HashPhone(t Tenant, digits uint64) string {
 	return s.HashedName(t, "phone number", strconv.FormatUint(digits, 10))
 }

@@ -11,7 +11,7 @@ import (
 	"kith/actors/policy"
 )
 
-// A Env has the inputs of a Step other than the rows and the call.
+// Env holds the inputs of a Step or query other than the rows and the call.
 type Env struct {
 	Now    time.Time      // the server's time
 	Policy *policy.Policy // the tenant's
@@ -60,7 +60,7 @@ type Outcome struct {
 	Err   *Error
 
 	Writes    []Write
-	Version   uint64 // of the entity's Memory, for Memory.Durable
+	Version   uint64 // of the entity's Memory, for Memory.MarkDurable
 	Events    []*Event
 	Signals   []*Event
 	Quotas    []Quota // on which the signals depend, or the Asks

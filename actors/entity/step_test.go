@@ -86,7 +86,7 @@ func TestStep_IsDeterministic(t *testing.T) {
 	}
 }
 
-// rowsOf is the store without the log, whose stamps depend on when it was
+// rowsOf is the store without the log, whose revisions depend on when it was
 // committed.
 func rowsOf(w *fixture) string {
 	var kept []string
@@ -241,7 +241,7 @@ func TestSignal_IsNotStored(t *testing.T) {
 	wantNumbers(t, "audience", out.Signals[0].Audience.Users, bob.Number)
 }
 
-// Time is what the node says, whatever a clock that was ahead has stamped before.
+// Time is what the node says, whatever a clock that was ahead has recorded before.
 func TestStep_LogDoesNotConstrainTime(t *testing.T) {
 	w := newFixture(t)
 	right := w.env.Now

@@ -21,8 +21,8 @@ var (
 
 func nodeKey(table uint32) []byte { return systemPrefix(nodeShard, table) }
 
-// A CommitMeta is what a commit stores about the time and the followers. After a restart the server
-// continues from it.
+// CommitMeta is the clock state and the consumer progress stored with each commit. A restarted
+// server resumes from it.
 type CommitMeta struct {
 	At             time.Time     // zero: there was no commit
 	Boot           uint64        // identifies the boot of the machine; 0: unknown
@@ -65,7 +65,7 @@ func ReadRevision(rows Reader) (revision uint64, m CommitMeta, err error) {
 	}, nil
 }
 
-// TenantRow returns the write that stores the number of a tenant, and Registry.Lives of the policy
+// TenantRow returns the write that stores the number of a tenant, and Registry.RetentionHash of the policy
 // by which all of its entities were last swept.
 func TenantRow(name string, t Tenant, lives uint64) Write {
 	val, err := (&pb.Tenanted{Number: uint32(t), Swept: lives}).MarshalVT()
@@ -81,7 +81,7 @@ func ReadTenants(rows Reader) (map[string]Tenant, error) {
 	return known, readTenants(rows, func(name string, row *pb.Tenanted) { known[name] = Tenant(row.Number) })
 }
 
-// ReadSwept returns, by tenant, Lives of the policy by which all entities were last swept.
+// ReadSwept returns, by tenant, RetentionHash of the policy by which all entities were last swept.
 func ReadSwept(rows Reader) (map[Tenant]uint64, error) {
 	swept := map[Tenant]uint64{}
 	return swept, readTenants(rows, func(_ string, row *pb.Tenanted) { swept[Tenant(row.Number)] = row.Swept })
@@ -189,22 +189,22 @@ type Reader interface {
 	Scan(lower, upper []byte, reverse bool, yield func(key, val []byte) bool) error
 }
 
-// A Write is a row to store or to delete. After it was created, only its stamp may change,
+// A Write is a row to store or to delete. After it was created, only its revision may change,
 // which is set when it is committed.
 type Write struct {
 	Key []byte
 	Val []byte // nil: delete the row
 	End []byte // not nil: delete every row in [Key, End)
 
-	// HasRevision means that the stamp of the commit is written to the eight bytes of Val after
+	// HasRevision means that the revision of the commit is written to the eight bytes of Val after
 	// the first.
 	HasRevision bool
 	// First is set if an event is rewritten before it was durable. It is the value that was
-	// emitted, whose stamp is kept.
+	// emitted, whose revision is kept.
 	First []byte
 }
 
-// SetRevision sets the stamp to the number of the commit, if the row has one. It must be called in
+// SetRevision sets the revision to the number of the commit, if the row has one. It must be called in
 // the order of the commits, and within a commit in the order of the Steps.
 func (w *Write) SetRevision(revision uint64) {
 	if !w.HasRevision {

@@ -15,7 +15,7 @@ import (
 )
 
 // A sweep deletes what an entity has no longer the right to keep: old changes and messages in its
-// log, request ids, and the rows of tables that say so (see limited). Each entity that has any of
+// log, request ids, and the rows of tables that say so (see ttlTable). Each entity that has any of
 // these has a timer for it.
 
 // maxSwept is the largest number of events that one Step of a sweep reads.
@@ -35,13 +35,13 @@ const (
 	SweptChanges  = "changes"
 )
 
-// A SweepCount says how many things of a class a sweep has deleted.
+// SweepCount is the number of items of one class that a sweep deleted.
 type SweepCount struct {
 	Class string
 	Count int
 }
 
-// SweptClasses returns all classes of Swept.
+// SweptClasses returns all classes of SweepCount.
 func (r *Registry) SweptClasses() []string {
 	all := []string{SweptMessages, SweptChanges}
 	for _, l := range r.ttlTables {
@@ -231,9 +231,8 @@ func (tx *Tx) sweepMessages() (next time.Time) {
 	return next
 }
 
-// A ttlTable table is one whose rows are deleted after a time, without any code of their feature:
-// because they say when they were written or when they end (at), or because that is in their keys
-// (FOR_A_TIME).
+// ttlTable is a table whose rows the kernel deletes when they expire. The time comes from a field
+// of the row (at) or from its key (FOR_A_TIME).
 type ttlTable struct {
 	number uint32
 	rows   protoreflect.MessageType

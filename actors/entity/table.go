@@ -166,10 +166,10 @@ func (t Row[T, M]) Put(tx *Tx, row M) { t.put(tx, tx.key(t.num, nil), row) }
 // Delete deletes the row, if there is one.
 func (t Row[T, M]) Delete(tx *Tx) { tx.put(t.num, tx.key(t.num, nil), &slot{}) }
 
-// A tableBase is the common part of all tables.
+// tableBase is the part that Table and Row share.
 type tableBase[T any, M rowOf[T]] struct {
 	num         uint32
-	revisionTag byte // rows begin with this tag and the stamp of their commit; 0: they have no stamp
+	revisionTag byte // rows begin with this tag and the revision of their commit; 0: they have no revision
 }
 
 func newTableBase[T any, M rowOf[T]]() tableBase[T, M] {
@@ -215,11 +215,11 @@ func (f tableBase[T, M]) put(tx *Tx, key []byte, row M) {
 	tx.put(f.num, key, &slot{val: val, msg: row, hasRevision: f.revisionTag != 0})
 }
 
-// revisionBytes is the beginning of a stamped row: the tag of the field stamp, a
-// fixed64, and the eight bytes of the stamp, which the commit queue fills in.
+// revisionBytes is the beginning of a row with a revision: the tag of the field revision, a
+// fixed64, and the eight bytes of the revision, which the commit queue fills in.
 const revisionBytes = 9
 
-// revisionTag returns the tag of the field stamp, or 0 if the table is not stamped.
+// revisionTag returns the tag of the field revision, or 0 if the table has none.
 func revisionTag(d protoreflect.MessageDescriptor) byte {
 	if !tableOf(d).Stamped {
 		return 0
@@ -227,7 +227,7 @@ func revisionTag(d protoreflect.MessageDescriptor) byte {
 	return byte(protowire.EncodeTag(d.Fields().ByName("stamp").Number(), protowire.Fixed64Type))
 }
 
-// decode returns the decoded row of a slot, and caches it there. Commands see no stamps,
+// decode returns the decoded row of a slot, and caches it there. Commands see no revisions,
 // because a row that is not durable has none yet, and the result must not depend on what is
 // in memory.
 func (f tableBase[T, M]) decode(v *View, s *slot) M {
@@ -258,7 +258,7 @@ type slot struct {
 	val         []byte
 	msg         Message // the decoded row; nil: not decoded yet
 	version     uint64  // of the Step that wrote it; 0: it was read from the store
-	hasRevision bool    // val begins with a stamp, which is set when the row is committed
+	hasRevision bool    // val begins with a revision, which is set when the row is committed
 }
 
 // storageFault is the panic after a storage failure or a damaged row. Step recovers it, so that

@@ -6,7 +6,7 @@ import (
 	"kith/actors/pb"
 )
 
-// A rangeDelete is a range of keys that is deleted as one write.
+// rangeDelete is a range of keys that is deleted with one write.
 type rangeDelete struct {
 	lower, upper []byte // upper nil: to the end
 	version      uint64 // the Step that deleted it; 0: this one
@@ -22,7 +22,7 @@ func inRangeDeletes(rangeDeletes []rangeDelete, key []byte) bool {
 }
 
 // deleteRange deletes a range of rows, including those that this Step has written. Rows that
-// it writes there afterwards stay, because cuts are written first.
+// it writes there afterwards stay, because range deletes are written first.
 func (tx *Tx) deleteRange(lower, upper []byte) {
 	tx.chargeWrite()
 	for key := range tx.local {

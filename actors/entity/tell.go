@@ -15,11 +15,11 @@ import (
 type Tell struct {
 	From     Ref
 	Number   uint64 // 1, 2, 3 … for each sender
-	Call     Call   // Method is nil if it is unknown, if the request cannot be decoded, or for a follower
+	Call     Call   // Method is nil if it is unknown, if the request cannot be decoded, or for a consumer
 	At       time.Time
 	Replayed bool // it is a replayed dead letter, so it may come after later tells
 
-	// Unknown means that this server does not know the method or the follower. A newer or an
+	// Unknown means that this server does not know the method or the consumer. A newer or an
 	// older version may.
 	Unknown bool
 
@@ -116,8 +116,8 @@ func (t *Tell) inboxKey() pb.HeardKey {
 	return k
 }
 
-// DeleteInboxRow deletes the note that a tell was received, once its sender has durably deleted
-// the tell, and unless a later one was received since.
+// DeleteInboxRow deletes the record that t was received, unless a later tell has arrived. The
+// sender must have durably deleted t.
 func (m *Memory) DeleteInboxRow(r *Registry, t *Tell, env Env) Outcome {
 	return m.recoverStep(func() Outcome {
 		tx := m.begin(r, &t.Call, env)
@@ -223,7 +223,7 @@ func (r *Registry) scanFrom(rows Reader, prefix, lower, upper []byte, parse func
 }
 
 // Method returns the name of the tell's method, even if this server does not know it. For an event
-// that a follower has not handled yet, it is the name of the follower.
+// that a consumer has not handled yet, it is the name of the consumer.
 func (t *Tell) Method() string { return t.row.Method }
 
 // tellOf decodes a tell from its row. If the method is unknown, or the request cannot be
@@ -233,7 +233,7 @@ func (r *Registry) tellOf(k Key, row *pb.Outbox) *Tell {
 	from := refOf(key.From)
 	t := &Tell{From: from, Number: key.Number, row: row, At: time.UnixMilli(row.At), Replayed: row.Again}
 	t.Call = Call{To: refOf(key.To), Caller: Caller{Tenant: from.Tenant, User: row.User, Number: row.UserNumber, Device: row.Device}}
-	if t.Call.To.IsExternal() { // It is an event for a follower: see Owed.
+	if t.Call.To.IsExternal() { // It is an event for a consumer: see RetryTell.
 		t.Unknown = r.consumers[row.Method] == nil
 		return t
 	}
@@ -247,8 +247,8 @@ func (r *Registry) tellOf(k Key, row *pb.Outbox) *Tell {
 	return t
 }
 
-// A DeadLetter is what an operator may see of a dead letter, or of a command with an unknown
-// method: everything except its request and its caller.
+// DeadLetter describes an undeliverable command, or one with an unknown method, to an operator. It
+// omits the request and the caller.
 type DeadLetter struct {
 	From, To Ref
 	Number   uint64 // of the tell
@@ -312,8 +312,9 @@ func (r *Registry) HasTimerMethod(d *DueTimer) bool {
 	return method == "" || r.byName[method] != nil
 }
 
-// A InboxScan finds all notes that a tell was received, a few at a time. They are rows of their receivers, so it has to look
-// at each entity. The zero InboxScan is at the beginning.
+// InboxScan finds all inbox rows incrementally. An inbox row belongs to a receiver and records the
+// last tell from one sender, so the scan visits every entity. The zero value starts at the
+// beginning.
 type InboxScan struct {
 	First uint16 // the shard with which it begins
 	Done  bool
@@ -322,8 +323,8 @@ type InboxScan struct {
 	place  []byte // in the next one; nil: its beginning
 }
 
-// Next goes on for a number of seeks, and yields what DeleteInboxRow needs for each note. After an error it goes on with
-// the next shard.
+// Next performs at most the given number of seeks, and yields the tell to pass to DeleteInboxRow
+// for each row found. After an error it continues with the next shard.
 func (s *InboxScan) Next(rows Reader, seeks int, yield func(*Tell)) (err error) {
 	for ; seeks > 0 && !s.Done && err == nil; seeks-- {
 		shard := binary.BigEndian.AppendUint16(nil, (s.First+s.shards)%Shards)
@@ -347,7 +348,8 @@ func (s *InboxScan) Next(rows Reader, seeks int, yield func(*Tell)) (err error) 
 	return nil
 }
 
-// visitInboxRow yields a row if it is a note, and returns the first key after it that can be one. Damaged notes are for kith verify.
+// visitInboxRow yields a row if it is an inbox row, and returns the next key that could be one. It
+// leaves damaged rows to kith verify.
 func visitInboxRow(key, val []byte, yield func(*Tell)) (next []byte) {
 	to := RefOfKey(key)
 	notes := tableKey(refKey(nil, to), inbox.num)

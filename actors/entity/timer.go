@@ -12,7 +12,7 @@ var (
 	timerIndex = TableBy[pb.DueKey]()
 )
 
-// A DueTimer is a timer that may be due.
+// DueTimer is an entry of the timer index, which is sorted by due time.
 type DueTimer struct {
 	Ref  Ref
 	At   int64 // unix milliseconds
@@ -198,7 +198,7 @@ func dueOf(k Key) DueTimer {
 	return DueTimer{refOf(key.Entity), int64(key.At), pb.TimerKey{Method: key.Method, Name: key.Name}}
 }
 
-// WaitUntil is TellAt for a wait in which somebody can stop what cannot be undone. The wait begins at Latest.
+// WaitUntil is TellAt for a wait in which somebody can stop what cannot be undone. The wait begins at MaxNow.
 // The command calls this again, and acts only if the wait is over.
 //
 // It returns the end, which may have moved. After a restore the wait begins again, because it may have been

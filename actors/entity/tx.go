@@ -18,9 +18,9 @@ type Tx struct {
 	View
 	memory   *Memory
 	head     Head
-	ahead    time.Duration    // how far Turn.Machine is after now
-	restored int64            // Turn.Restored
-	lags     []*ClockLag      // Turn.Lags
+	ahead    time.Duration    // how far Env.SystemTime is after now
+	restored int64            // Env.RestoredAt
+	lags     []*ClockLag      // Env.Lags
 	local    map[string]*slot // rows that this Step wrote
 	order    []string         // their keys, in order of first writing
 	touched  []uint32         // tables that this Step wrote
@@ -51,16 +51,16 @@ type Tx struct {
 	firstDerived [2]any
 }
 
-// A eventRow is the row of an event.
+// An eventRow is the row of an event.
 type eventRow struct {
 	seq         uint64
 	val         []byte
-	hasRevision bool   // its stamp is set when it is committed
+	hasRevision bool   // its revision is set when it is committed
 	first       []byte // the row that was emitted, if it was rewritten before it was durable
 	version     uint64 // of the Step that wrote it; 0: the current one, or it is durable
 }
 
-// revision returns the stamp, or 0 if it is not committed yet.
+// revision returns the revision, or 0 if it is not committed yet.
 func (l *eventRow) revision() uint64 {
 	if l.hasRevision {
 		return 0
@@ -243,7 +243,7 @@ func (tx *Tx) newEvent(t *EventType, body Message) *Event {
 }
 
 // Rewrite replaces the body of an event in its row. From the next commit on nobody can read
-// the old one. The header and the stamp are kept, because stamps must increase with seqs.
+// the old one. The header and the revision are kept, because revisions must increase with seqs.
 func (tx *Tx) Rewrite(seq uint64, body Message) {
 	old := tx.row(seq)
 	if old.val == nil {

@@ -35,7 +35,7 @@ func (p Problem) String() string {
 	return p.Ref.String() + ": " + p.Text
 }
 
-// VerifyStats has the numbers of what Registry.Verify has read.
+// VerifyStats counts the items that Registry.Verify has read.
 type VerifyStats struct {
 	Rows        uint64 `json:"rows"`
 	Entities    uint64 `json:"entities"`
@@ -78,7 +78,7 @@ func (r *Registry) Verify(rows Reader, report func(Problem), progress func(Verif
 	return w.stats, nil
 }
 
-// A verifier is the state of one Verify.
+// verifier holds the state of one call of Verify.
 type verifier struct {
 	reg    *Registry
 	rows   Reader
@@ -219,7 +219,7 @@ func (w *verifier) checkEntityRow(table uint32, key Key, val []byte) {
 }
 
 // checkRequestList verifies a list of requests: it must contain each request whose result is in an
-// event of its stretch.
+// event of its segment.
 func (w *verifier) checkRequestList(key Key, row *pb.Requested) {
 	_, rest := key.TakeU32()
 	user, rest := rest.TakeU64()
@@ -339,7 +339,7 @@ func (w *verifier) checkTell(shard uint16, key Key, row *pb.Outbox, pending bool
 	t := w.reg.tellOf(key, row)
 	sent := w.lastSent(t.From)
 	if head, _, err := readHead(w.rows, t.From); t.Call.To.IsExternal() && err == nil {
-		sent = head.Seq // It is an event for a follower.
+		sent = head.Seq // It is an event for a consumer.
 	}
 	switch {
 	case t.From.Shard() != shard:

@@ -112,7 +112,7 @@ func (l *logCheck) checkOrder(w *verifier, seq uint64, h header) {
 	}
 }
 
-// checkRevision checks that the stamp of an event is not lower than those before it, and not higher
+// checkRevision checks that the revision of an event is not lower than those before it, and not higher
 // than that of the last commit.
 func (l *logCheck) checkRevision(w *verifier, seq, revision uint64) {
 	switch {

@@ -25,7 +25,7 @@ func recount(v *entity.View, report func(sentence string)) {
 	}
 }
 
-// inspected is a world whose store a node has served: it has a stamp and the
+// inspected is a world whose store a node has served: it has a revision and the
 // tenant 1, three messages and a change at counter 1, a pending tell to counter 2,
 // one that was heard, and a timer that sweeps.
 func inspected(t *testing.T) *fixture {
@@ -110,7 +110,7 @@ func (w *fixture) withHeader(seq uint64, change func(*entity.Header)) entity.Wri
 	return entity.Write{Key: old.Key, Val: val}
 }
 
-// withRevision is an event with another stamp.
+// withRevision is an event with another revision.
 func (w *fixture) withRevision(seq, revision uint64) entity.Write {
 	w.Helper()
 	row := w.row(entity.LogKey(one, seq))

@@ -7,7 +7,8 @@ import (
 	"kith/actors/policy"
 )
 
-// A rowSource is the source of a View: an entity's Memory in a Step, the durable view in a query.
+// rowSource supplies the rows of a View: the entity's Memory in a Step, the durable view in a
+// query.
 type rowSource interface {
 	get(key []byte) *slot // nil, or with a nil val, if the row does not exist
 	scan(lower, upper []byte, reverse bool, yield func(key []byte, s *slot) bool)
@@ -67,16 +68,15 @@ func (v *View) Person(userID string) Caller {
 func (v *View) Policy() *policy.Policy { return v.policy }
 
 // Now returns the server's time at the beginning of the Step. Use it for people and policies,
-// but seqs and stamps for the order of events: after a clock was ahead, events may have times
+// but seqs and revisions for the order of events: after a clock was ahead, events may have times
 // in the future.
 func (v *View) Now() time.Time { return v.now }
 
-// An queryState is shared by a query and the queries that it makes to other entities. That of a
-// command has no Turn.
+// queryState is shared by a query and its asks. In a command, its Env is zero.
 type queryState struct {
 	Env
 	asks int                 // queries that may still be made
-	rows int                 // that were read since the Warden was asked
+	rows int                 // that were read since the Watchdog was asked
 	read map[Ref]*queryCache // cached rows of other entities
 	once map[any]any         // what Once has computed
 }
@@ -86,7 +86,7 @@ func (v *View) Online() bool {
 	return v.query != nil && v.query.Online != nil && v.query.Online(v.ref)
 }
 
-// UnchangedSince reports whether no commit after a stamp has written to another entity, so that a
+// UnchangedSince reports whether no commit after a revision has written to another entity, so that a
 // query can skip it. It returns false if that is not known.
 func (v *View) UnchangedSince(ref Ref, since uint64) bool {
 	return v.query != nil && v.query.LastWrite != nil && v.query.LastWrite(ref) <= since
@@ -116,7 +116,7 @@ func (v *View) HashPhone(digits uint64) string {
 }
 
 // Revision returns the number of the last commit in the durable view, of any entity. Rows and
-// events with larger stamps are newer than this view.
+// events with larger revisions are newer than this view.
 func (v *View) Revision() uint64 {
 	revision, _, err := ReadRevision(v.reader())
 	if err != nil {
@@ -125,7 +125,7 @@ func (v *View) Revision() uint64 {
 	return revision
 }
 
-// Incarnation returns the random number of the store. Stamps of different incarnations cannot
+// Incarnation returns the random number of the store. Revisions of different incarnations cannot
 // be compared.
 func (v *View) Incarnation() uint64 { return v.query.Incarnation }
 
@@ -158,10 +158,10 @@ func (v *View) charge(n int) {
 	}
 }
 
-// watchdogIntervalRows is how many rows a query reads between two questions to its Warden. Most queries read fewer.
+// watchdogIntervalRows is how many rows a query reads between two questions to its Watchdog. Most queries read fewer.
 const watchdogIntervalRows = 512
 
-// queryAbort is the panic of a query to which its Warden objects.
+// queryAbort is the panic value of a query that the watchdog stops.
 type queryAbort struct{ *Error }
 
 func (q *queryState) countRows(rows int) {
@@ -175,7 +175,7 @@ func (q *queryState) countRows(rows int) {
 }
 
 // MaxNow returns the latest time that it may really be. That is after Now while the machine's clock is
-// ahead and not confirmed, and Now may then jump there. A wait that protects somebody begins at Latest.
+// ahead and not confirmed, and Now may then jump there. A wait that protects somebody begins at MaxNow.
 func (v *View) MaxNow() time.Time {
 	if v.tx != nil {
 		return v.now.Add(max(0, v.tx.ahead))

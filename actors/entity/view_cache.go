@@ -5,9 +5,9 @@ import (
 	"sync"
 )
 
-// A rowRange has all rows of an entity in [from, to). Finding a row takes about as long as reading
-// the ten that follow it, and a conversation of two people has hardly more rows except its log. So
-// a query reads them together, and so does the Step that loads an entity.
+// rowRange holds all rows of an entity in [from, to). A seek costs about as much as reading ten
+// rows, and a direct conversation has hardly more outside its log. Queries and an entity's first
+// Step therefore prefetch them.
 type rowRange struct {
 	from, to []byte // to nil: nothing has been read
 	rows     []prefetchedRow
@@ -18,7 +18,7 @@ type prefetchedRow struct {
 	slot slot
 }
 
-// An prefetchLimit bounds a stretch.
+// prefetchLimit bounds a rowRange.
 type prefetchLimit struct {
 	rows     int
 	perTable int // rows of one table; where there are more, such as the members of a group, usually only one is needed
@@ -34,7 +34,8 @@ var (
 	loadPrefetch = prefetchLimit{rows: 32, perTable: 8, bytes: 4 << 10}
 )
 
-// A prefetchBuffer has the rows of a stretch while it is read. Most stretches are much smaller than their limits, and get only the memory that they need.
+// prefetchBuffer is a pooled buffer for reading a rowRange, which then allocates only the memory it
+// needs.
 type prefetchBuffer struct {
 	room  []byte   // keys and values
 	sizes [][2]int // of each key and its value
@@ -42,7 +43,7 @@ type prefetchBuffer struct {
 
 var prefetchBuffers = sync.Pool{New: func() any { return new(prefetchBuffer) }}
 
-// prefetchRange reads a stretch from a key on.
+// prefetchRange reads a range from a key on.
 func prefetchRange(r Reader, from []byte, limit prefetchLimit) rowRange {
 	g := prefetchBuffers.Get().(*prefetchBuffer)
 	defer prefetchBuffers.Put(g)
@@ -80,7 +81,7 @@ func (g *prefetchBuffer) rows() []prefetchedRow {
 	return rows
 }
 
-// has reports whether a key is in the range of the stretch.
+// has reports whether a key is in the range.
 func (s *rowRange) has(key []byte) bool {
 	return bytes.Compare(s.from, key) <= 0 && bytes.Compare(key, s.to) < 0
 }
@@ -109,7 +110,7 @@ func (s *rowRange) scan(lower, upper []byte, yield func([]byte, *slot) bool) {
 	}
 }
 
-// A prefetchReader is a view that answers from a stretch of its rows where it can.
+// prefetchReader serves reads from a prefetched range where it can.
 type prefetchReader struct {
 	Reader
 	prefetch rowRange
@@ -135,8 +136,8 @@ func (p *prefetchReader) Scan(lower, upper []byte, reverse bool, yield func(key,
 	return nil
 }
 
-// A queryCache reads one entity from the durable view, for one query. It caches rows, because
-// several features look up the same ones.
+// queryCache reads one entity from the durable view during one query. It caches rows, because
+// several features read the same ones.
 type queryCache struct {
 	Reader
 	prefetch rowRange

@@ -9,7 +9,7 @@ import (
 	"kith/actors/mutant"
 )
 
-// A Activation is an entity that is loaded: its rows in memory and its jobs.
+// Activation is a loaded entity: its cached rows and its queued jobs.
 type Activation struct {
 	core   *Core
 	memory *entity.Memory // only used by the running job
@@ -49,7 +49,7 @@ type Job struct {
 	tell             *entity.Tell
 	clearsInbox      bool
 	due              *entity.DueTimer
-	deadLetterReason string // why the timer is parked; empty: it is fired
+	deadLetterReason string // why the timer is dead-lettered; empty: it is fired
 	isSweep          bool
 	duplicate        bool      // this is a second delivery of the same tell or timer
 	asks             *askState // its questions to other entities; nil: none
@@ -72,10 +72,10 @@ func (j *Job) Call() *entity.Call { return j.call }
 // Tell is the tell that the job delivers or forgets, or nil.
 func (j *Job) Tell() *entity.Tell { return j.tell }
 
-// Due is the timer that the job fires or parks, or nil.
+// Due is the timer that the job fires or dead-letters, or nil.
 func (j *Job) Due() *entity.DueTimer { return j.due }
 
-// DeadLetterReason is why the job parks its timer; empty: it fires it.
+// DeadLetterReason is why the job dead-letters its timer; empty: it fires it.
 func (j *Job) DeadLetterReason() string { return j.deadLetterReason }
 
 // IsSweep reports whether the job deletes what the entity may no longer keep.
@@ -99,7 +99,7 @@ func (j *Job) method() string {
 	return "a tell that was forgotten"
 }
 
-// Redeliver delivers a job that Repeats once more, as a network might.
+// Redeliver delivers a redeliverable job once more, as a network might.
 func (c *Core) Redeliver(j *Job) {
 	twin := &Job{tell: j.tell, due: j.due, deadLetterReason: j.deadLetterReason, duplicate: true}
 	if j.due != nil {

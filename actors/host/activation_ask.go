@@ -21,8 +21,8 @@ const (
 	maxHeldWhenBusy = 4
 )
 
-// An askState is the state of a job that has asked other entities. Its Step is run again from
-// the beginning when the answers are there. Until then the entity runs other jobs.
+// askState is the state of a job that is suspended on asks. Its Step reruns from the start once the
+// answers arrive; meanwhile the entity runs other jobs.
 type askState struct {
 	answers     entity.Answers
 	rounds      int
@@ -93,7 +93,7 @@ func (a *Activation) nextHeld(over *Job) *Job {
 	return behind[0]
 }
 
-// A askRound is a number of questions that a job asks at once.
+// askRound is a batch of asks that a job makes together.
 type askRound struct {
 	activation *Activation
 	job        *Job
@@ -228,5 +228,5 @@ func (r *askRound) end(refusal *entity.Outcome) {
 		a.bytes += r.read.bytes
 		r.job.took += r.took
 	}
-	r.activation.core.Scheduler.Send(r.activation, r.job) // Without post: the box still counts the job.
+	r.activation.core.Scheduler.Send(r.activation, r.job) // Without post: the activation still counts the job.
 }

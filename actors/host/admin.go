@@ -43,7 +43,7 @@ func (r *Replica) CountDeadLetters(most int) (n int, err error) {
 	return n, err
 }
 
-// PendingEvents returns the first event of each entity that a follower still has to handle for a tenant. With
+// PendingEvents returns the first event of each entity that a consumer still has to handle for a tenant. With
 // hurry they are tried now, instead of after their delays.
 func (c *Core) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) (first []entity.JournalEntry) {
 	to, o := c.Registry.Consumer(consumer).To(tenant), &c.outbox
@@ -63,7 +63,7 @@ func (c *Core) PendingEvents(consumer string, tenant entity.Tenant, hurry bool) 
 	return first
 }
 
-// auditTimeout is how long Inspect waits for its commit. 10 s: the slowest disks need less.
+// auditTimeout is how long RecordAudit waits for its commit. 10 s: the slowest disks need less.
 const auditTimeout = 10 * time.Second
 
 // RecordAudit records that an operator is going to look at data about people. It returns when that is durable.
@@ -90,7 +90,7 @@ func (c *Core) RecordAudit(i entity.AuditRecord) error {
 	}
 }
 
-// AuditLog returns the latest inspections, the last one first.
+// AuditLog returns the latest audit records, the last one first.
 func (r *Replica) AuditLog(limit int) (latest []entity.AuditRecord, err error) {
 	view := r.Storage.Snapshot()
 	defer r.closeView(view)

@@ -10,8 +10,8 @@ import (
 	"kith/actors/entity"
 )
 
-// tailSet are the operators who watch what happens (kith tail --all). Each is a follower who reads the
-// journal, and keeps its own place: a commit. While somebody watches, the journal has all events.
+// tailSet tracks the operators who run kith tail --all. Each has a cursor into the journal, which
+// records all events while any cursor is open.
 type tailSet struct {
 	any atomic.Bool
 
@@ -19,7 +19,7 @@ type tailSet struct {
 	open map[string]tailCursor
 }
 
-// A tailCursor is the place of somebody who watches.
+// tailCursor is one operator's position in the journal.
 type tailCursor struct {
 	commit uint64        // they have seen everything up to it
 	asked  time.Duration // when they last asked for more, by Clock.Elapsed
@@ -34,7 +34,7 @@ const (
 	maxTail = 1000
 )
 
-// A TailRequest asks what has happened in conversations.
+// TailRequest asks for the conversation events after a commit.
 type TailRequest struct {
 	Who   string                   // tells one who watches from another
 	After uint64                   // Commit of the last answer; 0: begin now

@@ -17,7 +17,7 @@ import (
 // The server keeps its own time: it adds the time that has passed, by a clock that cannot
 // be set, to the last moment whose time was reliable. It adjusts this to the machine's
 // clock as long as the two are close. If the machine's clock jumps, the server ignores it
-// until an operator confirms it. So a wrong clock never stamps an event, and never deletes
+// until an operator confirms it. So a wrong clock never timestamps an event, and never deletes
 // anything too early.
 //
 // After a restart of the server the count continues, because the last commit contains the
@@ -37,7 +37,7 @@ const (
 	slewDivisor = 2
 	// timeCommitInterval is the longest time without a commit. Each commit stores the time.
 	timeCommitInterval = 10 * time.Minute
-	// maxLate is how far the time may be set back before all timers are recalled. It is how
+	// maxLate is how far the time may be set back before all timers are refired. It is how
 	// late they may be otherwise.
 	maxLate = time.Minute
 	// minSleep is the shortest sleep of the machine that is noticed, because its clocks
@@ -52,14 +52,14 @@ const (
 	maxLags = 4
 )
 
-// A ClockStatus is what the machine knows about its clock.
+// ClockStatus is the operating system's report on its clock.
 type ClockStatus struct {
 	Boot   uint64        // identifies the current boot; 0: unknown
 	Uptime time.Duration // since the boot, including sleep
 	Synced bool          // the clock follows time servers
 }
 
-// A fastClock clock shows a developer in minutes what takes hours. It knows nothing of its machine.
+// fastClock runs faster than real time, for development. It reports no ClockStatus.
 type fastClock struct {
 	base  Clock
 	zero  time.Time // when slow.Elapsed was 0
@@ -82,7 +82,7 @@ func (f fastClock) Elapsed() time.Duration { return f.base.Elapsed() * f.speed }
 // Status implements Clock.
 func (fastClock) Status() ClockStatus { return ClockStatus{} }
 
-// A serverClock keeps the server's time.
+// serverClock keeps the server's time, which does not follow jumps of the system clock.
 type serverClock struct {
 	clock  Clock
 	boot   uint64
@@ -94,7 +94,8 @@ type serverClock struct {
 	warned bool       // the log says that the machine's clock is not used
 }
 
-// clockAnchor is a moment whose time is known. The time now follows from it.
+// clockAnchor pairs a trusted time with a reading of the monotonic clock. The current time is
+// derived from it.
 type clockAnchor struct {
 	at      time.Time
 	elapsed time.Duration // Clock.Elapsed at that moment
@@ -124,7 +125,7 @@ func (n *clockAnchor) jump(to time.Time) {
 }
 
 // start sets the time, from the last commit or, if the operator has confirmed it, from the
-// machine's clock. It returns the same as look.
+// machine's clock. It returns the same as adjust.
 func (k *serverClock) start(clock Clock, last entity.CommitMeta, right bool) (jumped time.Duration) {
 	w := clock.Status()
 	k.clock, k.boot = clock, w.Boot
@@ -279,7 +280,7 @@ func (c *Core) AcceptClock() time.Duration {
 	return by
 }
 
-// clockMoved is called after the time was changed. If it was set back, all timers are recalled.
+// clockMoved is called after the time was changed. If it was set back, all timers are refired.
 func (c *Core) clockMoved(by time.Duration, why string) {
 	c.logMove(by, why)
 	if by < -maxLate {
@@ -327,7 +328,7 @@ func (c *Core) compareClocks() {
 	c.time.warned = off != 0
 }
 
-// A systemClock is the Clock of a Host.
+// systemClock is the operating system's Clock.
 type systemClock struct {
 	start time.Time
 	boot  uint64

@@ -8,7 +8,7 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// wantTime has an event stamped, and checks by which time.
+// wantTime emits an event and checks its timestamp.
 func (n *node) wantTime(what string, want time.Time) {
 	n.t.Helper()
 	seq := n.numbers(1, Say("x"))[0]

@@ -6,7 +6,7 @@ import (
 	"kith/actors/entity"
 )
 
-// An commitItem is an outcome in the commit queue.
+// commitItem is an outcome in the commit queue.
 type commitItem struct {
 	activation *Activation // nil: writes that belong to no Step
 	job        *Job
@@ -97,7 +97,7 @@ func (c *Core) Take() *Group {
 	return g
 }
 
-// Sync stamps a group and makes it durable. A group without writes needs no fsync, because
+// Sync assigns a revision to a group and makes it durable. A group without writes needs no fsync, because
 // everything before it is durable already. In a cluster its answers still go through the log.
 func (c *Core) Sync(g *Group) error {
 	revision := c.revision + 1

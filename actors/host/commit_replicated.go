@@ -11,22 +11,22 @@ import (
 // In a cluster, answers and events are in the same entry of the log as the rows. So every node publishes exactly what is
 // durable, once and in order, whoever leads; and a node that has all entries knows which of its calls were never run.
 
-// A ReplicatedLog makes the commits of a Core durable on most nodes of a cluster.
+// ReplicatedLog makes the commits of a Core durable on a majority of a cluster's nodes.
 type ReplicatedLog interface {
-	// Append returns nil when the writes are durable and this node's store has them. Each node then passes the bulletin to
+	// Append returns nil when the writes are durable and this node's store has them. Each node then passes the CommitResults to
 	// Expect and Publish. After an error nobody knows whether that will happen, and the Core must end.
 	Append(writes []entity.Write, b *CommitResults) error
-	// Signal has all nodes pass signals to Signal, after the last bulletin. They are not stored, and may be lost.
+	// Signal has all nodes pass signals to Signal, after the last CommitResults. They are not stored, and may be lost.
 	Signal(signals []*entity.Event)
 }
 
-// A CallID identifies a call in a cluster.
+// CallID identifies a call within a cluster.
 type CallID struct {
-	Router uint64 // drawn by each node at its start; 0: there is no ticket
+	Router uint64 // drawn by each node at its start; 0: there is no id
 	Number uint64
 }
 
-// A CommitResults is what the nodes have to know of a group, beside its rows.
+// CommitResults holds the replies and events that are replicated with a commit's writes.
 type CommitResults struct {
 	Revision  uint64   // of its commit; 0: it wrote nothing
 	Written   []uint64 // the numbers of the entities whose rows it has changed
@@ -34,7 +34,7 @@ type CommitResults struct {
 	Calls     []CallResult
 }
 
-// A CallResult is the result of a call, and the events that come after it. Either may be missing.
+// CallResult is the result of a call and the events published after it. Either may be absent.
 type CallResult struct {
 	ID           CallID
 	Result       entity.Result
@@ -46,7 +46,7 @@ type CallResult struct {
 	Done func(entity.Result)
 }
 
-// SubmitWithID is Submit for a command in a cluster. Its result is in a bulletin, also if it is refused.
+// SubmitWithID is Submit for a command in a cluster. Its result is in a CommitResults, also if it is refused.
 func (c *Core) SubmitWithID(call *entity.Call, t CallID) {
 	j := &Job{call: call, id: t}
 	if r, now := c.command(j); now {
@@ -89,7 +89,7 @@ func (c *Core) replicate(g *Group, journaled bool) error {
 	return c.replicatedLog.Append(g.writes, b)
 }
 
-// BeforeApply is called before the rows of a bulletin can be read.
+// BeforeApply is called before the rows of a CommitResults can be read.
 func (r *Replica) BeforeApply(b *CommitResults) {
 	for _, id := range b.Written {
 		r.lastWrites.record(id, b.Revision)
@@ -99,7 +99,7 @@ func (r *Replica) BeforeApply(b *CommitResults) {
 	}
 }
 
-// Publish passes on a bulletin whose rows can be read. One goroutine calls it and Signal, in the order of the log.
+// Publish passes on a CommitResults whose rows can be read. One goroutine calls it and Signal, in the order of the log.
 func (r *Replica) Publish(b *CommitResults) {
 	for i := range b.Calls {
 		n := &b.Calls[i]
@@ -121,8 +121,8 @@ func (r *Replica) Signal(signals []*entity.Event) {
 	r.finishCommit(0)
 }
 
-// pendingRecipients has the users for whom tells were on their way when a call of theirs was answered just now. A node that does
-// not lead has no outbox, in which Welcome could look.
+// pendingRecipients holds the users who had undelivered tells when one of their calls was recently
+// answered. InitialPositions uses it on nodes that do not lead, which have no outbox.
 type pendingRecipients struct {
 	mu    sync.Mutex // guards what is below
 	since time.Duration
@@ -147,7 +147,7 @@ func (a *pendingRecipients) has(user entity.Ref) bool {
 	return a.users[user]
 }
 
-// expire is called between two bulletins.
+// expire is called between two commits.
 func (a *pendingRecipients) expire(now time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -152,7 +152,7 @@ func TestCommit_SkipsGroupWithoutWrites(t *testing.T) {
 	}
 }
 
-// The stamp is the commit's, in commit order, and goes on after a restart.
+// The revision is the commit's, in commit order, and goes on after a restart.
 func TestCommit_RevisionsIncrease(t *testing.T) {
 	n := newNode(t)
 	var revisions []uint64

@@ -15,19 +15,19 @@ import (
 	"kith/actors/mutant"
 )
 
-// A Consumer handles the events that a feature follows (see entity.Consumer).
+// Consumer handles the events that an entity.Consumer declares.
 type Consumer interface {
 	// Wants reports whether it handles the events of a tenant. It must return at once, because
 	// commits wait for it.
 	Wants(t entity.Tenant) bool
 	// Handle starts to handle an event and returns at once. It calls done from another goroutine.
 	// After an error the event is handled again later, for as long as the tenant's policy allows.
-	// The events of an entity come one at a time and in order, unless it has Together. One may come twice.
+	// The events of an entity come one at a time and in order, unless it has Concurrent. One may come twice.
 	Handle(e entity.JournalEntry, done func(error))
 }
 
-// consumerSet are all followers of a Core. The committer writes a row with the events that they want
-// to the journal. Each of them reads these rows, so that a slow one delays no other.
+// consumerSet holds the consumers of a Core. The committer writes the events they want to the
+// journal. Each consumer reads it independently, so a slow one delays no other.
 type consumerSet struct {
 	core   *Core
 	byName map[string]*consumerRunner // does not change after the start
@@ -37,9 +37,9 @@ type consumerSet struct {
 	dropped atomic.Uint64  // the journal has no rows up to this commit
 }
 
-// A consumerRunner is one follower at work. The events of an entity wait in a line. If one of them fails
-// or takes too long, its whole line moves to the outbox, where they are tried again in order. So the
-// follower goes on with the next commits, and the journal stays short.
+// consumerRunner feeds the journal to one consumer, with a queue per entity. If an event fails or
+// times out, its whole queue spills to the outbox and is retried there in order. The consumer moves
+// on, and the journal stays short.
 type consumerRunner struct {
 	core *Core
 	*entity.Consumer
@@ -66,18 +66,18 @@ type consumerRunner struct {
 	pause    bool // and after a pause, because it reads the past
 }
 
-// A journalPage is what one call of read has found.
+// journalPage tracks the events found by one call of read.
 type journalPage struct {
-	until *entity.Progress // how far the follower has come when all of it is done
+	until *entity.Progress // how far the consumer has come when all of it is done
 	left  int              // events that are not done
 }
 
-// An eventQueue has the events of one entity that are in memory. The first one is being handled.
+// eventQueue holds the buffered events of one entity. The first one is being handled.
 type eventQueue struct {
 	events []queuedEvent
 	begun  time.Duration // when the first one was begun, by Clock.Elapsed
 
-	// The line has moved to the outbox, and events are those whose rows are not durable yet.
+	// The queue has moved to the outbox, and events are those whose rows are not durable yet.
 	moved bool
 	first *entity.Tell // the event that was being handled then; nil: none
 }
@@ -89,26 +89,26 @@ type queuedEvent struct {
 }
 
 const (
-	// maxBufferedEvents bounds the events of a follower that are in memory. 16,384: about as many as a
+	// maxBufferedEvents bounds the events of a consumer that are in memory. 16,384: about as many as a
 	// busy server has in half a second, and a megabyte.
 	maxBufferedEvents = 16 << 10
-	// maxBackfillEvents bounds them while a follower reads the past, so that new events do not wait for it.
+	// maxBackfillEvents bounds them while a consumer reads the past, so that new events do not wait for it.
 	maxBackfillEvents = 256
 	// backfillPause is the time between two reads of the past. 5 ms: a million messages take 20 s, and a
 	// seventh of a core. Without a pause, one call in a hundred took 4 to 10 ms meanwhile, and with it
 	// half a millisecond (BenchmarkPast).
 	backfillPause = 5 * time.Millisecond
-	// handleTimeout is how long a follower may take for an event before its line moves to the
+	// handleTimeout is how long a consumer may take for an event before its queue moves to the
 	// outbox. 2 s: most servers answer sooner, and a row in the outbox costs half a message.
 	handleTimeout = 2 * time.Second
 	// backfillHandleTimeout is the same for an event of the past.
 	backfillHandleTimeout = time.Hour
-	// maxStuck is how long a follower waits at a row of the journal that cannot be read. 3 d: an
+	// maxStuck is how long a consumer waits at a row of the journal that cannot be read. 3 d: an
 	// operator can mend the store after a weekend. Meanwhile the journal grows.
 	maxStuck = 3 * 24 * time.Hour
 )
 
-// startConsumers starts the followers where they were at the last commit. A new one begins now, or with the
+// startConsumers starts the consumers where they were at the last commit. A new one begins now, or with the
 // oldest event of all logs. That must be durable before anything happens.
 func (c *Core) startConsumers(view entity.Reader, at entity.CommitMeta) error {
 	fs := &c.consumers
@@ -143,7 +143,7 @@ func (c *Core) startConsumers(view entity.Reader, at entity.CommitMeta) error {
 	return c.commit([]entity.Write{entity.RevisionRow(c.revision, at)})
 }
 
-// backfillStart returns a key before all logs for a follower that wants the past.
+// backfillStart returns a key before all logs for a consumer that wants the past.
 func (f *consumerRunner) backfillStart() []byte {
 	if f.Backfill {
 		return []byte{0}
@@ -151,7 +151,7 @@ func (f *consumerRunner) backfillStart() []byte {
 	return nil
 }
 
-// progress returns what a commit stores about the followers.
+// progress returns what a commit stores about the consumers.
 func (fs *consumerSet) progress() (all []*entity.Progress) {
 	for _, f := range fs.all {
 		come := f.progress.Load()
@@ -198,7 +198,7 @@ func (fs *consumerSet) record(e *entity.Event) {
 	}
 }
 
-// released wakes the followers for whom a commit may have events. The others pass over it at the next tick.
+// released wakes the consumers for whom a commit may have events. The others pass over it at the next tick.
 func (fs *consumerSet) released(revision uint64) {
 	for _, f := range fs.all {
 		if f.wanted.Load() >= revision {
@@ -208,7 +208,7 @@ func (fs *consumerSet) released(revision uint64) {
 }
 
 // tick moves events that take too long to the outbox, and deletes the part of the journal that all
-// followers have handled. The same commit stores how far they have come.
+// consumers have handled. The same commit stores how far they have come.
 func (fs *consumerSet) tick() {
 	done, changed := fs.core.journaled.Load(), false
 	for _, f := range fs.all {
@@ -272,7 +272,7 @@ func (f *consumerRunner) read() {
 	}
 }
 
-// trackStall notes since when the journal cannot be read. After maxStuck the follower goes on behind the
+// trackStall notes since when the journal cannot be read. After maxStuck the consumer goes on behind the
 // damage. One that wants the past reads all logs again, so it misses nothing.
 func (f *consumerRunner) trackStall(view entity.Reader, err error) {
 	switch now := f.core.Now().UnixMilli(); {
@@ -292,12 +292,12 @@ func (f *consumerRunner) trackStall(view entity.Reader, err error) {
 	}
 }
 
-// behind returns by how many commits the follower is behind its last event.
+// behind returns by how many commits the consumer is behind its last event.
 func (f *consumerRunner) behind() float64 {
 	return max(0, float64(f.wanted.Load())-float64(f.progress.Load().Commit))
 }
 
-// wants reports whether the follower handles an event.
+// wants reports whether the consumer handles an event.
 func (f *consumerRunner) wants(e entity.JournalEntry) bool {
 	return f.Consumes(e.Type) && f.core.policies[e.Ref.Tenant] != nil && f.hasStarted(e.Ref.Tenant) && f.handler.Wants(e.Ref.Tenant)
 }
@@ -337,7 +337,7 @@ func (f *consumerRunner) readLogs(view entity.Reader, events []entity.JournalEnt
 	return events, err
 }
 
-// failed logs once that the journal or a log cannot be read. The follower tries again every second:
+// failed logs once that the journal or a log cannot be read. The consumer tries again every second:
 // to go on without these events would hide the damage.
 func (f *consumerRunner) failed(err error) {
 	if err != nil && !f.faultLogged {
@@ -347,7 +347,7 @@ func (f *consumerRunner) failed(err error) {
 	f.faultLogged = err != nil
 }
 
-// add puts the events of a page into their lines, and begins with those that are first. Events from
+// add puts the events of a page into their queues, and begins with those that are first. Events from
 // recent on are of the past.
 func (f *consumerRunner) add(events []entity.JournalEntry, recent, room int) {
 	p := &journalPage{until: &entity.Progress{Follower: f.Name, Commit: f.commit, Read: f.backfillKey, StuckAt: f.stuckAt}, left: len(events)}
@@ -386,7 +386,7 @@ func (f *consumerRunner) add(events []entity.JournalEntry, recent, room int) {
 	}
 }
 
-// queue adds an event to its line. If it is to be handled now, it returns the line. f.mu is held.
+// queue adds an event to its queue. If it is to be handled now, it returns the queue. f.mu is held.
 func (f *consumerRunner) queue(e entity.JournalEntry, one queuedEvent) *eventQueue {
 	l := f.queues[e.Ref]
 	last, waits := uint64(0), l != nil
@@ -411,12 +411,12 @@ func (f *consumerRunner) queue(e entity.JournalEntry, one queuedEvent) *eventQue
 	return l
 }
 
-// begin handles the first event of a line.
+// begin handles the first event of a queue.
 func (f *consumerRunner) begin(e entity.JournalEntry, l *eventQueue) {
 	f.handle(e, func(err error, panicked bool) { f.ended(e, l, err, panicked) })
 }
 
-// handle calls the follower. A panic counts as a failure. Its value may contain the text of a
+// handle calls the consumer. A panic counts as a failure. Its value may contain the text of a
 // message, so only its type is logged.
 func (f *consumerRunner) handle(e entity.JournalEntry, done func(err error, panicked bool)) {
 	defer func() {
@@ -433,7 +433,7 @@ func (f *consumerRunner) handle(e entity.JournalEntry, done func(err error, pani
 
 var errPanicked = errors.New("the follower has panicked at this event; the server's log has the details")
 
-// ended goes on after the first event of a line was handled. If that has failed, the line moves to
+// ended goes on after the first event of a queue was handled. If that has failed, the queue moves to
 // the outbox.
 func (f *consumerRunner) ended(e entity.JournalEntry, l *eventQueue, err error, panicked bool) {
 	f.mu.Lock()
@@ -442,7 +442,7 @@ func (f *consumerRunner) ended(e entity.JournalEntry, l *eventQueue, err error, 
 	}
 	if l.moved || !l.isFirst(e) {
 		f.mu.Unlock()
-		if l.first != nil && l.first.Number == e.Seq { // If not, the follower has said it twice.
+		if l.first != nil && l.first.Number == e.Seq { // If not, the consumer has said it twice.
 			f.core.outbox.consumerDone(l.first, err, panicked)
 		}
 		return
@@ -462,7 +462,7 @@ func (l *eventQueue) isFirst(e entity.JournalEntry) bool {
 	return len(l.events) > 0 && l.events[0].seq == e.Seq
 }
 
-// spillSlow moves the lines whose first event takes too long to the outbox. If the whole past takes
+// spillSlow moves the queues whose first event takes too long to the outbox. If the whole past takes
 // long, it stays where it is: in the logs.
 func (f *consumerRunner) spillSlow() {
 	f.mu.Lock()
@@ -480,7 +480,7 @@ func (f *consumerRunner) spillSlow() {
 	}
 }
 
-// spill stores the events of a line in the outbox. The first one is still being handled. f.mu is
+// spill stores the events of a queue in the outbox. The first one is still being handled. f.mu is
 // held.
 func (f *consumerRunner) spill(ref entity.Ref, l *eventQueue) {
 	l.moved = true
@@ -508,7 +508,7 @@ func (f *consumerRunner) store(ref entity.Ref, l *eventQueue, t *entity.Tell) {
 	f.core.enqueueWrites(ref.Shard(), it)
 }
 
-// dequeue removes the first event of a line. f.mu is held.
+// dequeue removes the first event of a queue. f.mu is held.
 func (f *consumerRunner) dequeue(ref entity.Ref, l *eventQueue) {
 	f.done(l.events[0])
 	if l.events = l.events[1:]; len(l.events) == 0 {
@@ -522,7 +522,7 @@ func (f *consumerRunner) done(one queuedEvent) {
 	f.held--
 }
 
-// advance notes how far the follower has come, and reads more if there is room. f.mu is held.
+// advance notes how far the consumer has come, and reads more if there is room. f.mu is held.
 func (f *consumerRunner) advance() {
 	for len(f.pages) > 0 && f.pages[0].left == 0 {
 		f.progress.Store(f.pages[0].until)
@@ -539,13 +539,13 @@ func (f *consumerRunner) advance() {
 	f.resumeAt = -1
 }
 
-// This file has what followers with From or Together need (see entity.Consumer).
+// The rest of this file supports StartEvent and Concurrent (see entity.Consumer).
 
-// concurrentRetryDelay is the pause after which a follower with Together gets an event again that has failed. It fails
+// concurrentRetryDelay is the pause after which a consumer with Concurrent gets an event again that has failed. It fails
 // only while the server is overloaded or stops.
 const concurrentRetryDelay = time.Second
 
-// startTenant notes that the event with which the follower begins has happened in a tenant. The commit of
+// startTenant notes that the event with which the consumer begins has happened in a tenant. The commit of
 // that event stores it, so no later event is missed.
 func (f *consumerRunner) startTenant(t entity.Tenant) {
 	old := *f.startedTenants.Load()
@@ -559,7 +559,7 @@ func (f *consumerRunner) hasStarted(t entity.Tenant) bool {
 	return known || f.StartEvent == nil
 }
 
-// withStartedTenants adds to how far the follower has come in which tenants it has begun.
+// withStartedTenants adds to how far the consumer has come in which tenants it has begun.
 func (f *consumerRunner) withStartedTenants(come *entity.Progress) *entity.Progress {
 	if begun := *f.startedTenants.Load(); len(begun) > 0 {
 		come = come.CloneVT()
@@ -568,7 +568,7 @@ func (f *consumerRunner) withStartedTenants(come *entity.Progress) *entity.Progr
 	return come
 }
 
-// beginConcurrent handles an event that waits in no line. One that makes the follower panic is dropped, because it would keep
+// beginConcurrent handles an event that waits in no queue. One that makes the consumer panic is dropped, because it would keep
 // the journal for ever.
 func (f *consumerRunner) beginConcurrent(e entity.JournalEntry, p *journalPage) {
 	var once sync.Once

@@ -13,7 +13,7 @@ import (
 	. "kith/actors/entity/entitytest"
 )
 
-// An fakeConsumer handles events and answers questions when the test says so.
+// fakeConsumer handles events and answers external asks when the test tells it to.
 type fakeConsumer struct {
 	asked []string // events, in the order in which they came: "counter/seq"
 	open  []pendingEvent
@@ -45,7 +45,7 @@ func (o *fakeConsumer) judge(verdict string, err *entity.Error) {
 	a.done()
 }
 
-// An externalAsk is a question to the outside.
+// externalAsk is an unanswered ask to an external server.
 type externalAsk struct {
 	*entity.PendingAsk
 	done func()
@@ -331,7 +331,7 @@ func TestConsumer_SlowEventBlocksNoOthers(t *testing.T) {
 	n.wantRows("in the end", 0, 0, 0)
 }
 
-// A panickingConsumer office panics at one event.
+// panickingConsumer panics at one event.
 type panickingConsumer struct {
 	*fakeConsumer
 	at uint64
@@ -448,11 +448,11 @@ func TestConsumer_NotWokenByUnrelatedEvents(t *testing.T) {
 	o.want(t, "its own", "1/2")
 }
 
-// newConcurrentConsumer is a node with a follower that begins with the first note, and has its events together.
+// newConcurrentConsumer is a node with a consumer that begins with the first note, and has its events together.
 func newConcurrentConsumer(t *testing.T) (*node, *fakeConsumer) {
 	t.Helper()
 	o := &fakeConsumer{}
-	return newNode(t, func(c *Config) { c.Consumers = map[string]Consumer{"courier": o} }), o
+	return newNode(t, func(c *Config) { c.Consumers = map[string]Consumer{"concurrent": o} }), o
 }
 
 func TestConsumer_IdleUntilStartEvent(t *testing.T) {
@@ -495,7 +495,7 @@ func TestConsumer_ConcurrentEventsStayInJournal(t *testing.T) {
 	n.wantJournal("when all are done", 0)
 }
 
-// A backfillConsumer handles events in any order that a Follower allows, and checks theirs.
+// A backfillConsumer handles events in any order that a Consumer allows, and checks theirs.
 type backfillConsumer struct {
 	*fakeConsumer
 	t    *testing.T
@@ -514,7 +514,7 @@ func (r *backfillConsumer) Handle(e entity.JournalEntry, done func(error)) {
 	r.most = max(r.most, len(r.open))
 }
 
-// A new follower that wants the past finds thousands of logs, while more is said, and while the power
+// A new consumer that wants the past finds thousands of logs, while more is said, and while the power
 // goes again and again.
 func TestConsumer_BackfillsWhileHandlingNewEvents(t *testing.T) {
 	const logs, long = 2000, 7

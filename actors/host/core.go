@@ -38,11 +38,11 @@ type Clock interface {
 
 // A Scheduler decides when work runs. Each of its methods returns at once.
 type Scheduler interface {
-	// Spawn prepares to run the jobs of a box.
+	// Spawn prepares to run the jobs of an activation.
 	Spawn(a *Activation)
-	// Send runs b.Run(j) later. The jobs of a box run one at a time, in order.
+	// Send runs b.Run(j) later. The jobs of an activation run one at a time, in order.
 	Send(a *Activation, j *Job)
-	// Stop removes a box that has no jobs left.
+	// Stop removes an activation that has no jobs left.
 	Stop(a *Activation)
 	// Wake makes Take, Sync and Release run soon.
 	Wake()
@@ -63,7 +63,7 @@ type Listener interface {
 	Released()
 }
 
-// An ExternalResolver gets answers to the questions that entities have for other servers.
+// ExternalResolver answers the asks that entities address to external servers.
 type ExternalResolver interface {
 	// Answer starts to get an answer and returns at once. Soon afterwards it calls q.Answer,
 	// with an error if there is no answer, and then done, both from another goroutine.
@@ -84,7 +84,7 @@ type Config struct {
 
 	// Consumers handle the events that features follow, by the names of entity.Consumer.
 	Consumers map[string]Consumer
-	// Index has the rows of the follower that keeps an index; nil: the node has none.
+	// Index has the rows of the consumer that keeps an index; nil: the node has none.
 	Index IndexStore
 	// MaxIndexJobs bounds the entities that wait for the index; beyond it the journal is read no further. Default 256 Ki: about 40 MB.
 	MaxIndexJobs int
@@ -148,7 +148,7 @@ type Config struct {
 	RestoredAt int64
 
 	// Observe, if set, receives every outcome before it is durable. The simulation compares
-	// it with that of its model. Writes that belong to no Step have no box and no job.
+	// it with that of its model. Writes that belong to no Step have no activation and no job.
 	Observe func(a *Activation, j *Job, env entity.Env, out *entity.Outcome)
 
 	// Answered, if set, receives the answers that a Step has just got from other entities.
@@ -185,14 +185,14 @@ type Core struct {
 	dirty      atomic.Uint64 // a bit for each shard whose queue is not empty
 	unreleased atomic.Int64  // jobs accepted and not yet released
 	bytes      atomic.Int64  // of rows that wait to become durable
-	loaded     atomic.Int64  // the sum of the boxes' bytes
+	loaded     atomic.Int64  // the sum of the activations' bytes
 	revision   uint64        // of the last commit; the committer's
 	firstShard int           // with which the next group begins; the committer's
 	groups     sync.Pool     // of *Group
 	outbox     outbox
 	consumers  consumerSet
 	tails      tailSet
-	auditMu    sync.Mutex // held while an inspection is recorded
+	auditMu    sync.Mutex // held while an audit record is recorded
 	timers     timerRunner
 	sweeper    sweeper
 	throttle   throttle
@@ -204,7 +204,7 @@ type Core struct {
 type shard struct {
 	mu          sync.Mutex // guards what is below; held for a few instructions
 	activations map[entity.Ref]*Activation
-	lru         list.List // of the boxes, the least recently used first
+	lru         list.List // of the activations, the least recently used first
 	queue       []commitItem
 }
 

@@ -1,20 +1,28 @@
 // Package host runs Steps, makes their outcomes durable, and then releases them.
 //
-// A Core does everything that a node does with its entities, but has no goroutine and
-// no clock: it runs the Steps of each entity one at a time, queues their outcomes,
-// commits many of them at once, releases them in the order of the Steps, delivers
-// tells, and unloads idle entities. Store, clock and scheduler are passed in. A Host is
-// a Core for production, which protoactor-go schedules; package sim schedules one with a
-// seed.
+//	Submit ─▶ mailbox ─▶ Step ─▶ shard queue ─▶ Take ─▶ Sync ─▶ Release
+//	                                            a group, one fsync   replies, events, tells
 //
-// A Core stands on a Replica, which only reads: queries, positions, the index. In a cluster every node has a Replica,
-// and the leader also has a Core, whose commits go through a ReplicatedLog. A Reader is a Replica for production.
+// Steps continue during an fsync, and their outcomes form the next group. A commit never waits
+// for a group to fill.
 //
-// The life of a command:
+// A [Replica] serves reads: queries, positions and the index. A [Core] adds writes: it runs each
+// entity's Steps one at a time, commits them, and delivers tells and timers. Neither has its own
+// goroutines or clock, so package sim can drive them from a seed. [Reader] and [Host] run them in
+// production, the latter on protoactor-go.
 //
-//	Submit ─▶ mailbox ─▶ turn (Step) ─▶ its shard's queue ─▶ Take ─▶ Sync ─▶ Release
-//	                                                     a group, one fsync    replies, events, tells
+// In a cluster every node has a Replica. The leader also has a Core, which commits through a
+// [ReplicatedLog].
 //
-// Steps continue during an fsync; their outcomes are the next group. Nothing is delayed
-// to fill a group.
+// # Files
+//
+//	core, replica, host*   the four types above
+//	activation*            loaded entities, their jobs and asks; passivation
+//	commit*                group commit and release
+//	query*                 the query pool, with fair queueing and a watchdog
+//	outbox*, timers        delivery of tells and timers, with retries and backpressure
+//	consumer, indexer*     readers of the journal
+//	limit*                 throttles, quotas and time budgets
+//	clock, sweeper         the server's time; retention
+//	admin*, metrics        dead letters, the audit log, kith tail; Prometheus
 package host

@@ -29,7 +29,7 @@ type Host struct {
 	wake             chan struct{}
 	durable          chan *Group
 	releasing        sync.WaitGroup                   // the groups in durable, and the one that is being released
-	replicateRequest atomic.Pointer[replicateRequest] // for the committer, by Share
+	replicateRequest atomic.Pointer[replicateRequest] // for the committer, by Replicate
 	draining         atomic.Bool
 
 	stop    context.CancelFunc
@@ -169,7 +169,7 @@ func (h *Host) commit(ctx context.Context) {
 	}
 }
 
-// next returns the next group, after it has done what Share asks for.
+// next returns the next group, after it has done what Replicate asks for.
 func (h *Host) next() *Group {
 	if h.replicateRequest.Load() != nil {
 		s := h.replicateRequest.Swap(nil)
@@ -221,7 +221,7 @@ func (a actorScheduler) Spawn(b *Activation) {
 // Send puts a job into the entity's mailbox.
 func (a actorScheduler) Send(b *Activation, j *Job) { a.system.Root.Send(b.Handle.(*actor.PID), j) }
 
-// Stop ends the actor of a box that has no jobs left. Messages that were sent after a stop
+// Stop ends the actor of an activation that has no jobs left. Messages that were sent after a stop
 // would be lost.
 func (a actorScheduler) Stop(b *Activation) { a.system.Root.Stop(b.Handle.(*actor.PID)) }
 
@@ -241,7 +241,7 @@ func (a actorScheduler) Query(f func()) bool {
 // After runs f later, on a goroutine of its own.
 func (actorScheduler) After(d time.Duration, f func()) func() bool { return time.AfterFunc(d, f).Stop }
 
-// entityActor is the actor of an entity. All behaviour of features is in the registry.
+// entityActor runs the jobs of one activation.
 type entityActor struct {
 	activation *Activation
 	workers    *dispatcher
@@ -266,8 +266,8 @@ func (t *entityActor) Receive(ctx actor.Context) {
 	}
 }
 
-// dispatcher is a dispatcher with a few goroutines, because starting one for each message
-// costs more than most Steps. Steps only block to read from the store.
+// dispatcher runs actors on a small pool of goroutines, because starting one per message costs more
+// than most Steps. Steps block only to read the store.
 type dispatcher struct {
 	running *sync.WaitGroup
 

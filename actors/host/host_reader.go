@@ -79,7 +79,7 @@ func (r *Reader) index(ctx context.Context) {
 	}
 }
 
-// CleanIndex returns when the index has no words that were deleted before the call. If that takes longer than patience, the
+// CleanIndex returns when the index has no words that were deleted before the call. If that takes longer than timeout, the
 // index loses the conversations that it is late with, until it has entered them again.
 func (r *Reader) CleanIndex(ctx context.Context, timeout time.Duration) error {
 	wanted := r.journaled.Load()

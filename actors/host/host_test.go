@@ -21,7 +21,7 @@ import (
 	"kith/actors/policy"
 )
 
-// A hostFixture is a Host with everybody who uses it.
+// hostFixture is a running Host with its store and listener.
 type hostFixture struct {
 	testing.TB
 	*Host
@@ -81,8 +81,8 @@ func (c *hostFixture) call(user string, req entity.Message) *entity.Call {
 	return call
 }
 
-// A orderChecker hears everything, and sees that each log comes in order and after
-// the replies that tell of it.
+// orderChecker is a Listener that checks that each log is published in order, and after the
+// corresponding replies.
 type orderChecker struct {
 	t       testing.TB
 	mu      sync.Mutex // guards what is below
@@ -269,7 +269,7 @@ func TestHost_StopSeesRacingCall(t *testing.T) {
 	}
 }
 
-// oneShotListener hears one event, and then is over.
+// oneShotListener waits for one event.
 type oneShotListener struct {
 	ref  uint64
 	once sync.Once
@@ -383,7 +383,7 @@ func TestDispatcher_RunsInOrderUntilStopped(t *testing.T) {
 	}
 }
 
-// An busyActor is an actor whose mailbox is never empty until it is told to stop.
+// A busyActor is an actor whose mailbox is never empty until it is told to stop.
 type busyActor struct{ stop <-chan struct{} }
 
 type keepBusy struct{}

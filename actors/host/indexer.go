@@ -25,8 +25,8 @@ type IndexStore interface {
 	Discard() error
 }
 
-// An indexer is the follower that keeps the index. Other followers get one event at a time, and the node's store says
-// how far they have come. This one reads the journal in pages, and stores its place in the same write as its rows and chores: so
+// An indexer is the consumer that keeps the index. Other consumers get one event at a time, and the node's store says
+// how far they have come. This one reads the journal in pages, and stores its place in the same write as its rows and jobs: so
 // whatever is left of an index after a crash fits its place, and each node of a cluster can have an index of its own.
 type indexer struct {
 	replica *Replica
@@ -34,7 +34,7 @@ type indexer struct {
 
 	progress atomic.Pointer[entity.Progress] // as it is stored in the index; Read is set while the index is being built
 	current  atomic.Int64                    // up to when it has all events, by Clock.Elapsed
-	hasJobs  atomic.Bool                     // it has chores
+	hasJobs  atomic.Bool                     // it has jobs
 	building atomic.Bool                     // some of them are whole logs
 	wake     chan struct{}                   // ends the rest of Host.index
 	spent    prometheus.Counter
@@ -62,7 +62,7 @@ const (
 	indexStale   = "stale"   // the journal does not begin where it ends
 	indexDamaged = "damaged"
 	indexAsked   = "asked"
-	indexFlooded = "flooded" // a purge is due, and it has too many chores to find the deletions
+	indexFlooded = "flooded" // a purge is due, and it has too many jobs to find the deletions
 )
 
 // openIndex continues the index where it was, or begins a new one. last is the moment of the store's last commit.
@@ -97,7 +97,7 @@ func (r *Replica) openIndex(revision uint64, last entity.CommitMeta) error {
 	return nil
 }
 
-// journalStart returns the commit after which the journal has everything, if the store knows the follower.
+// journalStart returns the commit after which the journal has everything, if the store knows the consumer.
 func (r *Replica) journalStart(last entity.CommitMeta) (commit uint64, known bool) {
 	i := slices.IndexFunc(last.Consumers, func(p *entity.Progress) bool { return p.Follower == r.indexConsumer.Name })
 	if i < 0 {
@@ -255,7 +255,7 @@ func (ix *indexer) advance(work func() []entity.Write) (whole bool, err error) {
 // errJournalDropped is for a node that was away from its cluster for so long that the journal was not kept for it.
 var errJournalDropped = errors.New("the journal begins after the place of the index")
 
-// readPage finds the next chores, and moves until past them. That is quick, so it does not wait for those that it has.
+// readPage finds the next jobs, and moves until past them. That is quick, so it does not wait for those that it has.
 func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 	c := ix.replica
 	if len(ix.jobs.all) >= c.MaxIndexJobs {
@@ -286,7 +286,7 @@ func (ix *indexer) readPage(until *entity.Progress) (whole bool, err error) {
 	return events < maxIndexedEvents, err
 }
 
-// readLogs makes chores of the next logs, while the index is being built.
+// readLogs makes jobs of the next logs, while the index is being built.
 func (ix *indexer) readLogs(view entity.Reader, until *entity.Progress, now time.Duration) {
 	for logs := 0; until.Read != nil && logs < maxIndexedLogs; logs++ {
 		ref, next, err := entity.NextLog(view, until.Read)
@@ -300,7 +300,7 @@ func (ix *indexer) readLogs(view entity.Reader, until *entity.Progress, now time
 	}
 }
 
-// runJobs returns the writes of the chores whose turn it is.
+// runJobs returns the writes of the jobs whose turn it is.
 func (ix *indexer) runJobs() (all []entity.Write) {
 	c := ix.replica
 	view, index := c.Storage.Snapshot(), c.Index.Snapshot()

@@ -8,20 +8,20 @@ import (
 	"kith/actors/entity"
 )
 
-// A indexJob is an entity whose rows in the index have to be brought up to date.
+// indexJob is a pending index update for one entity.
 type indexJob struct {
 	ref      entity.Ref
 	delta    entity.IndexDelta
 	since    time.Duration // when it was found, by Clock.Elapsed
-	changed  uint64        // no change in the news is from an earlier commit
+	changed  uint64        // no change in the delta is from an earlier commit
 	backfill bool          // it was found because the index is being built
-	stored   bool          // the index has a row with its news
+	stored   bool          // the index has a row with its delta
 	done     bool
 }
 
-// indexQueue has what the index still has to do. Each tenant has two lines: one of chores that have not had a turn, most of
-// which need only one, and one of those that need more. The line that has used least time comes next. So whoever floods
-// the index takes a share of it, and no more. The zero value is empty.
+// indexQueue schedules index jobs fairly. Each tenant has one lane for new jobs and one for jobs
+// that need several turns. The lane that has used the least time runs next, so a flood gets only
+// its share. The zero value is empty.
 type indexQueue struct {
 	all     map[entity.Ref]*indexJob
 	lanes   []*indexLane       // those that are not empty, or were not before the last turn
@@ -38,7 +38,7 @@ type indexLane struct {
 // maxChanges is the number of waiting changes from which a log is entered anew instead. 16,384: a row of 48 KiB.
 const maxChanges = 16 << 10
 
-// jobFor returns the chore of an entity, whose news the caller will change.
+// jobFor returns the job of an entity, whose delta the caller will change.
 func (q *indexQueue) jobFor(ref entity.Ref, now time.Duration) *indexJob {
 	if q.all == nil {
 		q.all, q.touched = map[entity.Ref]*indexJob{}, map[*indexJob]bool{}
@@ -53,7 +53,7 @@ func (q *indexQueue) jobFor(ref entity.Ref, now time.Duration) *indexJob {
 	return job
 }
 
-// queue puts a chore at the end of a line. A new line begins with the time of the one that has used least.
+// queue puts a job at the end of a lane. A new lane begins with the time of the one that has used least.
 func (q *indexQueue) queue(job *indexJob, long bool) {
 	var least time.Duration
 	for i, l := range q.lanes {
@@ -70,7 +70,7 @@ func (q *indexQueue) queue(job *indexJob, long bool) {
 	q.lanes = append(q.lanes, l)
 }
 
-// next takes the chore whose turn it is out of its line, or returns nil. The caller sets done, or queues it again.
+// next takes the job whose turn it is out of its lane, or returns nil. The caller sets done, or queues it again.
 func (q *indexQueue) next() (first *indexLane, job *indexJob) {
 	for _, l := range q.lanes {
 		if l.len() > 0 && (first == nil || l.spent <= first.spent) {
@@ -85,7 +85,7 @@ func (q *indexQueue) next() (first *indexLane, job *indexJob) {
 	return first, job
 }
 
-// rows adds the writes that keep the chores in the index, and forgets those that are done.
+// rows adds the writes that keep the jobs in the index, and forgets those that are done.
 func (q *indexQueue) rows(writes []entity.Write) []entity.Write {
 	for job := range q.touched {
 		switch {
@@ -102,7 +102,7 @@ func (q *indexQueue) rows(writes []entity.Write) []entity.Write {
 	return writes
 }
 
-// status returns when the oldest chore was found, at the latest now, and whether the index is being built with some.
+// status returns when the oldest job was found, at the latest now, and whether the index is being built with some.
 func (q *indexQueue) status(now time.Duration) (oldest time.Duration, builds bool) {
 	for _, job := range q.all {
 		now, builds = min(now, job.since), builds || job.backfill
@@ -134,7 +134,7 @@ func (job *indexJob) changedBy(commit uint64) bool {
 	return len(job.delta.Changes) > 0 && job.changed <= commit
 }
 
-// drop returns the write that deletes the entity's rows. From then on the chore is to enter its whole log.
+// drop returns the write that deletes the entity's rows. From then on the job is to enter its whole log.
 func (job *indexJob) drop() entity.Write {
 	job.delta = entity.IndexDelta{Last: math.MaxUint64}
 	return entity.Unindex(job.ref)

@@ -83,8 +83,8 @@ func throttleKeyOf(c *entity.Call) throttleKey {
 	return throttleKey{c.Method, c.To, c.Caller.Number, c.Method.Ends(c.Req)}
 }
 
-// quotaState has, for each key of an entity's quotas, when its debt is paid off, by Clock.Elapsed. It is not durable: after a
-// restart everybody has their whole burst.
+// quotaState maps each quota key of an entity to the time, by Clock.Elapsed, when its full burst is
+// available again. A restart resets it.
 type quotaState map[uint64]time.Duration
 
 // maxQuotaKeys is the number of keys from which those are dropped that owe nothing. Only uses that were granted add keys, so

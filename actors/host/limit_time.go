@@ -10,7 +10,7 @@ import (
 	"kith/actors/policy"
 )
 
-// Features bound their work in rows, and may be wrong about what a row costs. A door charges a request only when it
+// Features bound their work in rows, and may be wrong about what a row costs. A transport charges a request only when it
 // is answered, and knows nothing of its tells. So the time of each slow Step counts against its caller here, at once.
 
 var effortPerMinute = policy.NewDuration("effort_per_minute", 6*time.Second, policy.Setting[time.Duration]{Min: time.Second, Max: policy.Unlimited,
@@ -28,7 +28,8 @@ const (
 	budgetBurst = 30 * time.Second
 )
 
-// timeBudgets has the callers who have had slow Steps lately. Each entry has cost such a Step, which bounds their number.
+// timeBudgets tracks the time that each caller's slow Steps have used. Every entry costs a slow
+// Step, which bounds their number.
 type timeBudgets struct {
 	allClearAt atomic.Int64 // from when nobody has to wait, by Clock.Elapsed
 
@@ -36,7 +37,7 @@ type timeBudgets struct {
 	clearAt map[budgetKey]time.Duration // from when nothing of it counts
 }
 
-// An budgetKey is that of a caller's own commands, or of their tells.
+// budgetKey identifies the budget of a caller's commands, or of their tells.
 type budgetKey struct {
 	caller entity.Ref
 	tells  bool

@@ -36,7 +36,7 @@ func newMetrics() *metrics {
 		panics:     counter("panics_total", "Steps and queries that panicked."),
 		bounds:     counter("bounds_total", "Steps and queries that exceeded the policy's bounds."),
 		unreadable: counter("unreadable_total", "Reads that failed because of a damaged row or a bug."),
-		skipped:    counter("journal_skipped_total", "Commits that a follower has skipped, because the journal was damaged there for three days."),
+		skipped:    counter("journal_skipped_total", "Commits that a consumer has skipped, because the journal was damaged there for three days."),
 		parked:     counter("dead_letters_total", "Tells and timers that became dead letters."),
 		swept: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "kith_retention_deleted_total", Help: "What was deleted because the policy keeps it no longer: messages, changes, dead_letters, or rows of a table.",

@@ -197,14 +197,14 @@ func (c *Core) countUnknown() (n int) {
 	return n
 }
 
-// retryConsumer lets a follower handle an event again.
+// retryConsumer lets a consumer handle an event again.
 func (o *outbox) retryConsumer(t *entity.Tell) {
-	if f := o.core.consumers.byName[t.Method()]; f != nil { // If not, it stays until a server starts that has the follower.
+	if f := o.core.consumers.byName[t.Method()]; f != nil { // If not, it stays until a server starts that has the consumer.
 		f.handle(entity.JournalEntry{Ref: t.From, Seq: t.Number}, func(err error, panicked bool) { o.consumerDone(t, err, panicked) })
 	}
 }
 
-// consumerDone ends an attempt of a follower. If it has failed and the event has waited for too long,
+// consumerDone ends an attempt of a consumer. If it has failed and the event has waited for too long,
 // the event becomes a dead letter with the last error. One that is old because the server was down,
 // or because it is replayed, still gets an attempt.
 func (o *outbox) consumerDone(t *entity.Tell, err error, panicked bool) {
@@ -225,7 +225,7 @@ func (o *outbox) consumerDone(t *entity.Tell, err error, panicked bool) {
 	}
 }
 
-// adopt takes over an event that a follower is handling for the first time.
+// adopt takes over an event that a consumer is handling for the first time.
 func (o *outbox) adopt(t *entity.Tell) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -283,7 +283,7 @@ func (o *outbox) released(it *commitItem) {
 	}
 }
 
-// panicked retries a tell a few times, then parks it.
+// panicked retries a tell a few times, then dead-letters it.
 func (o *outbox) panicked(t *entity.Tell, reason string) {
 	o.mu.Lock()
 	q := o.pairs[pairOf(t)]
@@ -297,7 +297,7 @@ func (o *outbox) panicked(t *entity.Tell, reason string) {
 	switch {
 	case tries < maxTries:
 		o.scheduleRetry(t)
-	case tries == maxTries: // If there are more, it is being parked already.
+	case tries == maxTries: // If there are more, it is being dead-lettered already.
 		o.deadLetter(t, reason)
 	}
 }

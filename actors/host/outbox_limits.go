@@ -11,7 +11,7 @@ import (
 // caller's run at a time, and the calls of others do not wait behind all the rest. The tells of a pair go one at a time, so the
 // first one runs in the turn of anybody who waits behind it.
 
-// A callerTells has the tells of one caller that are running, and the pairs whose first tell waits for these.
+// callerTells counts one caller's running tells, and lists the pairs that wait for a free slot.
 type callerTells struct {
 	caller  entity.Ref
 	running int
@@ -133,7 +133,7 @@ func (o *outbox) behind(from entity.Ref) bool {
 // A request is paid for when it is made, but the tells that follow from it may take far longer. So nobody can add
 // to them while many of theirs are waiting: whatever a feature does, its work cannot be queued faster than it is done.
 
-// An backlog counts the undelivered tells of one caller, in memory and in the store.
+// backlog counts one caller's undelivered tells, in memory and in the store.
 type backlog struct {
 	tells         int
 	continuations int // those of an entity to itself, each of which may be followed by any number more

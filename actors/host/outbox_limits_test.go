@@ -258,7 +258,7 @@ func TestDeadLetters_ReplayedOnceInLongQueue(t *testing.T) {
 	}
 }
 
-// A parked timer becomes a tell of the entity to itself, with a later number than
+// A dead-lettered timer becomes a tell of the entity to itself, with a later number than
 // tells that still wait.
 func TestDeadLetters_ReplayedTimerSkipsNoTell(t *testing.T) {
 	n := newNode(t)

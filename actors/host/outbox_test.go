@@ -215,7 +215,7 @@ func TestOutbox_DeadLettersAfterFivePanics(t *testing.T) {
 	n.wantRows("when it is parked", 0, 1, 0)
 	n.wantNumbers("a, b", n.numbers(2, Get("a"), Get("b")), 1, 1)
 
-	// It comes back after later ones, panics again, and is parked again.
+	// It comes back after later ones, panics again, and is dead-lettered again.
 	count, err := n.ReplayDeadLetters()
 	if err != nil || count != 1 {
 		t.Fatalf("%d replayed, %v", count, err)
@@ -230,7 +230,7 @@ func TestOutbox_DeadLettersAfterFivePanics(t *testing.T) {
 	n.wantNumbers("c", n.numbers(2, Get("c")), 1)
 }
 
-// A parked tell whose bug is gone runs, also beside later tells of its pair.
+// A dead-lettered tell whose bug is gone runs, also beside later tells of its pair.
 func TestDeadLetters_ReplayRunsTell(t *testing.T) {
 	n := newNode(t)
 	n.submit("teller", 1, Say("x"), To(2, Add("a")))
@@ -282,13 +282,13 @@ func TestDeadLetters_OneReplayAtATime(t *testing.T) {
 	if _, err := n.ReplayDeadLetters(); err == nil {
 		t.Error("a second replay began while the first was under way")
 	}
-	n.settle() // It is parked again.
+	n.settle() // It is dead-lettered again.
 	if count, err := n.ReplayDeadLetters(); count != 1 || err != nil {
 		t.Errorf("%d replayed when the first was through, %v", count, err)
 	}
 }
 
-// park has what is in the outbox parked: for a while its tenant is gone.
+// park has what is in the outbox dead-lettered: for a while its tenant is gone.
 func (n *node) park(tells int) {
 	n.t.Helper()
 	all := n.config.Tenants
@@ -398,7 +398,7 @@ func TestOutbox_TellMaySendTells(t *testing.T) {
 	}
 }
 
-// An outboxProbe one looks at what is still to be told when an event is published.
+// outboxProbe inspects the outbox whenever an event is published.
 type outboxProbe struct {
 	Listener
 	pending func() int

@@ -179,8 +179,8 @@ func (c *Core) dirtyView(ref entity.Ref) entity.Snapshot {
 	return view
 }
 
-// A meteredReader is a view that counts the rows and bytes that are read, which are charged to the
-// caller. The queries that a query makes to other entities are read through it, too.
+// meteredReader counts the rows and bytes read, including those of asks, so that the caller can be
+// charged.
 type meteredReader struct {
 	entity.Reader
 	rows, bytes int
@@ -206,7 +206,7 @@ func (m *meteredReader) Scan(lower, upper []byte, reverse bool, yield func(key, 
 	return err
 }
 
-// A queryReaders has what one query reads. It is one struct to save allocations.
+// queryReaders holds the readers and the watchdog of one query in a single allocation.
 type queryReaders struct {
 	store    meteredReader
 	index    lazyIndex // only its time is charged, because the size of its rows depends on hidden words

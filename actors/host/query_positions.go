@@ -18,7 +18,7 @@ const (
 	maxTellWaits = 250
 )
 
-// Published returns the stamp of the last commit whose events have all been published. A
+// Published returns the revision of the last commit whose events have all been published. A
 // view may show later ones already.
 func (r *Replica) Published() uint64 { return r.published.Load() }
 
@@ -102,7 +102,7 @@ func (r *Replica) initialPositions(viewer entity.Caller, heard map[entity.Ref]ui
 	return w
 }
 
-// A subscribedLog is the log of one of the user's conversations, and its head.
+// subscribedLog is one of a user's subscriptions with the state of its log.
 type subscribedLog struct {
 	entity.Subscription
 	entity.LogState

@@ -6,43 +6,41 @@ import (
 	"kith/actors/entity"
 )
 
-// A readTask is a query, or a read of logs, that waits for the pool.
+// readTask is a query or a log read that waits for the pool.
 type readTask struct {
 	run      func(refusal *entity.Error) // called once; nil: run it
 	canceled func() bool                 // whether the caller has disconnected; may be nil
 }
 
-// fairQueue has the questions that wait for the pool. Tenants take turns, and so do the users
-// of each tenant, so a user who asks a lot only delays themselves. Each user has a
-// line for each errand, so that none delays another.
+// fairQueue schedules read tasks round-robin by tenant, then by lane. Each user has one lane per
+// readClass, so a heavy user delays only their own reads.
 //
-// The fewer places are free, the fewer questions one user may have waiting. So somebody
-// who has none waiting always finds a place. And a line has only a part of the pool at a time,
-// so slow questions of one user leave workers for the others.
+// The limit per lane shrinks as the queue fills, so a user with no waiting task is always admitted.
+// A lane may occupy only part of the pool at a time.
 type fairQueue struct {
-	maxRunning int // questions of a line that may run; 0: any number
+	maxRunning int // tasks of a lane that may run; 0: any number
 
 	mu      sync.Mutex // guards what is below
-	waiting int        // questions
-	turns   int        // calls of runNextRead that the pool has not started; fewer than questions only while a line is at maxRunning
+	waiting int        // tasks
+	turns   int        // calls of runNextRead that the pool has not started; fewer than tasks only while a lane is at maxRunning
 	tenants map[entity.Tenant]*tenantQueue
 	round   fifo[*tenantQueue] // in the order of their turns, each tenant once if its round is not empty
 }
 
 type tenantQueue struct {
 	number  entity.Tenant
-	waiting int // questions
+	waiting int // tasks
 	lanes   map[laneKey]*lane
-	round   fifo[*lane] // each line once, if it may begin a question
+	round   fifo[*lane] // each lane once, if it may begin a task
 }
 
-// An laneKey is a user of a tenant; number 0 is the server itself.
+// laneKey identifies a lane within a tenant. User number 0 is the server itself.
 type laneKey struct {
 	number uint64
 	class  readClass
 }
 
-// An readClass is what a question is asked for.
+// readClass is the purpose of a read task.
 type readClass int8
 
 const (
@@ -60,18 +58,18 @@ type lane struct {
 }
 
 const (
-	// maxWaiting bounds all waiting questions. 4,096: about a second of work, after which
+	// maxWaiting bounds all waiting tasks. 4,096: about a second of work, after which
 	// most clients retry anyway.
 	maxWaiting = 4096
-	// maxLaneLength bounds one line. 128: a client that starts requests everything that it shows
+	// maxLaneLength bounds one lane. 128: a client that starts requests everything that it shows
 	// at once, and the profiles allow 120 requests.
 	maxLaneLength = 128
-	// userShare and tenantShare lower the bounds when few places are free: a line may have
+	// userShare and tenantShare lower the bounds when few places are free: a lane may have
 	// a 16th of the free places, and a tenant four times the free places.
 	userShare, tenantShare = 16, 4
 )
 
-// add puts a question into its line, or returns an error. turn schedules runNextRead in the
+// add puts a task into its lane, or returns an error. turn schedules runNextRead in the
 // pool, and returns false if the pool refuses.
 func (l *fairQueue) add(who entity.Caller, why readClass, q readTask, turn func() bool) *entity.Error {
 	l.mu.Lock()
@@ -106,8 +104,8 @@ func (l *fairQueue) add(who entity.Caller, why readClass, q readTask, turn func(
 	return nil
 }
 
-// next removes the next question, and those before it in its line whose callers have
-// disconnected. of is its line, for answered; nil: there is none that may run.
+// next removes the next task, and those before it in its lane whose callers have
+// disconnected. of is its lane, for finish; nil: there is none that may run.
 func (l *fairQueue) next() (q readTask, of *lane, gone []readTask) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -134,7 +132,7 @@ func (l *fairQueue) next() (q readTask, of *lane, gone []readTask) {
 	return q, of, gone
 }
 
-// finish ends a question of a line. It reports whether the caller has to call next, in place of a turn that has found nothing to run.
+// finish ends a task of a lane. It reports whether the caller has to call next, in place of a turn that has found nothing to run.
 func (l *fairQueue) finish(of *lane) (again bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -146,7 +144,7 @@ func (l *fairQueue) finish(of *lane) (again bool) {
 	return again
 }
 
-// schedule puts a line into the round if it may begin a question, and forgets it if it has none. l.mu is held.
+// schedule puts a lane into the round if it may begin a task, and forgets it if it has none. l.mu is held.
 func (l *fairQueue) schedule(ln *lane) {
 	switch t := ln.tenant; {
 	case ln.listed:

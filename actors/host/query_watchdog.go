@@ -15,8 +15,8 @@ const (
 
 var errTooSlow = entity.Errorf(entity.Overloaded, "too many queries wait; try again")
 
-// A watchdog watches the time of one query, because features bound their work in rows, and may be wrong about what a row costs.
-// All slow queries together get only the part of the pool that one user may have.
+// watchdog limits the running time of one query, because row limits do not bound the cost per row.
+// All slow queries together get one user's share of the pool.
 type watchdog struct {
 	replica  *Replica
 	began    time.Duration

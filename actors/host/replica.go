@@ -24,7 +24,7 @@ type Replica struct {
 
 	inFlight       atomic.Int64  // queries not yet answered, and calls not yet accepted or refused
 	slow           atomic.Int64  // queries that are running, and slow
-	published      atomic.Uint64 // the stamp of the last commit whose events have all been published
+	published      atomic.Uint64 // the revision of the last commit whose events have all been published
 	journaled      atomic.Uint64 // the last commit with a row in the journal
 	heads          headCache
 	queue          fairQueue
@@ -94,7 +94,7 @@ func (r *Replica) numberTenants(view entity.Reader, revision uint64) (err error)
 	return r.Storage.Commit(writes)
 }
 
-// RetentionHashes returns Registry.Lives of each tenant's policy.
+// RetentionHashes returns Registry.RetentionHash of each tenant's policy.
 func (c *Config) RetentionHashes() map[string]uint64 {
 	lives := map[string]uint64{}
 	for name, pol := range c.Tenants {
@@ -103,7 +103,7 @@ func (c *Config) RetentionHashes() map[string]uint64 {
 	return lives
 }
 
-// NumberTenants returns the numbers of the tenants in Config.Lives, and the writes that store those which are new.
+// NumberTenants returns the numbers of the tenants in Config.RetentionHashes, and the writes that store those which are new.
 func NumberTenants(view entity.Reader, lives map[string]uint64) (numbers map[string]entity.Tenant, writes []entity.Write, err error) {
 	known, err := entity.ReadTenants(view)
 	if err != nil {
@@ -151,7 +151,7 @@ func (r *Replica) publishAll(events []*entity.Event) {
 	}
 }
 
-// finishCommit ends a group, whose commit has a stamp if it has written something.
+// finishCommit ends a group, whose commit has a revision if it has written something.
 func (r *Replica) finishCommit(revision uint64) {
 	if revision != 0 {
 		r.published.Store(revision)

@@ -10,7 +10,7 @@ import (
 	"kith/actors/entity"
 )
 
-// sweeper deletes what no timer of an entity deletes in time: dead letters, notes of tells, and data whose time has
+// sweeper deletes what no timer of an entity deletes in time: dead letters, inbox rows, and data whose time has
 // become shorter because the policy has changed. Entities set their timers by the policy of that
 // moment, or none if the data was to stay. So all entities of the tenant are swept once. Only Tick
 // uses it.
@@ -35,7 +35,7 @@ const (
 	// once.
 	deadLetterSweepInterval = time.Hour
 	maxSweptDeadLetters     = 1000
-	// seeksPerTick bounds the search for notes of tells. An entity takes one or two seeks: a million take half an hour.
+	// seeksPerTick bounds the search for inbox rows. An entity takes one or two seeks: a million take half an hour.
 	seeksPerTick = 1000
 	// sweptDeadLetters is their class in the metrics.
 	sweptDeadLetters = "dead_letters"
@@ -134,7 +134,7 @@ func (s *sweeper) next() error {
 	return nil
 }
 
-// sweepInboxes goes through the store once after each start, and deletes the notes of tells that have left the outbox. The job
+// sweepInboxes goes through the store once after each start, and deletes the inbox rows that have left the outbox. The job
 // that does so at once is only in memory: a crash loses it, and a backup lacks it.
 func (s *sweeper) sweepInboxes() error {
 	if s.inboxScan.Done {

@@ -25,13 +25,13 @@ type timerRunner struct {
 	oldest [entity.Shards]atomic.Int64
 
 	paused        atomic.Bool // for BeginTimers
-	refiring      atomic.Bool // all timers are being run early; see recall
-	restartRefire atomic.Bool // recalling starts again from the first timer
+	refiring      atomic.Bool // all timers are being run early; see refireAll
+	restartRefire atomic.Bool // refiring starts again from the first timer
 
 	ticking sync.Mutex       // held by tick; guards the fields up to mu
 	first   uint16           // the shard that tick reads first: one that had to wait last time
-	shard   uint16           // the shard whose timers are being recalled; entity.Shards: all have been
-	last    *entity.DueTimer // the last recalled timer of that shard; nil: none yet
+	shard   uint16           // the shard whose timers are being refired; entity.Shards: all have been
+	last    *entity.DueTimer // the last refired timer of that shard; nil: none yet
 
 	mu     sync.Mutex // guards what is below
 	firing map[timerKey]*timerAttempt
@@ -45,7 +45,7 @@ type timerKey struct {
 	name string
 }
 
-// A timerAttempt is a timer that is running, or waits for another attempt.
+// timerAttempt is a timer that is running or waiting for a retry.
 type timerAttempt struct {
 	panics  int
 	tries   int
@@ -67,7 +67,7 @@ const (
 // noTimer is the time of the next timer where there is none.
 const noTimer = math.MaxInt64
 
-// BeginTimers ends what Config.TimersWait has asked for.
+// BeginTimers ends what Config.TimersPaused has asked for.
 func (c *Core) BeginTimers() { c.timers.paused.Store(false) }
 
 // FireOverdue runs the timers that are due, without waiting for the next Tick, and reports whether
@@ -142,7 +142,7 @@ func (t *timerRunner) refireAll() {
 	t.restartRefire.Store(true)
 }
 
-// refireSome recalls as many timers as may run now. If the timers of a shard cannot be
+// refireSome refires as many timers as may run now. If the timers of a shard cannot be
 // read, they run when they are due.
 func (t *timerRunner) refireSome() {
 	c := t.core
@@ -320,7 +320,7 @@ func (t *timerRunner) scheduleRetry(d *entity.DueTimer, reason string, panicked 
 	if f.panics >= maxTries {
 		first := f.panics == maxTries && panicked
 		t.mu.Unlock()
-		if first { // If there are more, it is being parked already.
+		if first { // If there are more, it is being dead-lettered already.
 			t.deadLetter(d, reason)
 		}
 		return

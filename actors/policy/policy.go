@@ -60,13 +60,13 @@ type Policy struct {
 	values [maxPolicyKeys]int64 // by the number of a key
 }
 
-// Policy implements Governed.
+// Policy implements Provider.
 func (p *Policy) Policy() *Policy { return p }
 
-// Provider is implemented by everything that has a Policy: a Tx, a View, and a Policy itself.
+// Provider is implemented by types that carry a Policy: entity.Tx, entity.View and Policy itself.
 type Provider interface{ Policy() *Policy }
 
-// A Int is a key whose value is a number.
+// Int is a key with an integer value.
 type Int uint8
 
 // Of returns the value for a tenant.
@@ -75,7 +75,7 @@ func (k Int) Of(g Provider) int { return int(g.Policy().values[k]) }
 // Set changes a Policy that nobody has yet.
 func (k Int) Set(p *Policy, value int) { p.values[k] = int64(value) }
 
-// A Duration is a key whose value is a duration.
+// Duration is a key with a duration value.
 type Duration uint8
 
 // Of returns the value for a tenant.
@@ -84,7 +84,7 @@ func (k Duration) Of(g Provider) time.Duration { return time.Duration(g.Policy()
 // Set changes a Policy that nobody has yet.
 func (k Duration) Set(p *Policy, value time.Duration) { p.values[k] = int64(value) }
 
-// A Bool is a key whose value is true or false.
+// Bool is a key with a boolean value.
 type Bool uint8
 
 // Of returns the value for a tenant.
@@ -102,9 +102,9 @@ type Setting[T int | time.Duration | bool] struct {
 	About string
 	// Unit is what a number counts: "messages", "bytes".
 	Unit string
-	// Min and Most bound a number or a duration in every profile. Least protects a promise
-	// of the protocol; Most protects the server's memory and other tenants from mistakes in
-	// the configuration. If Most is Unlimited, the value may be, too.
+	// Min and Max bound a number or a duration in every profile. Least protects a promise
+	// of the protocol; Max protects the server's memory and other tenants from mistakes in
+	// the configuration. If Max is Unlimited, the value may be, too.
 	Min, Max T
 	// Profiles has the values of profiles that differ from the usual one.
 	Profiles map[string]T
@@ -333,7 +333,8 @@ func (p *Policy) Assistant(userID string) *pb.AssistantItem {
 	return nil
 }
 
-// A PushProviders says which providers of notifications a tenant has configured. Web Push needs no configuration.
+// PushProviders lists the push providers that a tenant has configured. Web Push needs no
+// configuration.
 type PushProviders struct {
 	FCM, APNs, Webhook bool
 	// PlainHTTP allows endpoints of Web Push without TLS.

@@ -20,7 +20,7 @@ type Purpose struct {
 	needs []Requirement
 }
 
-// A Requirement says whether a tenant has something. A Switch is one.
+// Requirement reports whether a tenant has enabled a feature. Bool implements it.
 type Requirement interface{ Of(Provider) bool }
 
 // Offered reports whether a tenant has the feature that needs the purpose.

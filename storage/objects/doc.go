@@ -1,10 +1,10 @@
-// Package objects keeps the bytes of files, in a folder or in an S3 bucket.
+// Package objects is a blob store for file contents, backed by a folder or an S3 bucket.
 //
-// A store knows nothing of owners, messages or types. It has objects, which are written whole,
-// read in ranges, and deleted. Each change is durable when its call returns.
+// Objects are written whole, read in ranges, and deleted. Each change is durable when its call
+// returns. The store keeps no metadata about owners, messages or media types.
 //
-// A Put that has failed or was interrupted may have made the object, or a part of it that only
-// Delete sees. So note a name durably before you put it, and delete it if you give up.
+// A failed or interrupted Put may leave the object, or a partial one that only Delete can see.
+// Record a name durably before calling Put, and delete it when giving up.
 //
-// Both stores pass the same test; for S3 it runs against a real server (package objectstest).
+// Both backends pass the same conformance test, S3 against a real server (package objectstest).
 package objects

@@ -1,15 +1,17 @@
-// Package raft is one member of a Raft group: etcd's algorithm, its log on the disk, and the work between them. It knows
-// neither rows nor actors nor the network.
+// Package raft runs one member of a Raft group: etcd's implementation plus a durable log. It is
+// independent of the state machine's content and of the network.
 //
-// A Member has no goroutine and no clock. Its owner calls four methods, each from one goroutine at a time:
+// A Member has no goroutines and no clock. Its owner calls four methods, each from one goroutine
+// at a time:
 //
-//	Tick   every TickEvery
-//	Step   with each message of another member
-//	Write  makes what the log has to keep durable, and only then lets out the messages that promise it
-//	Apply  passes committed entries to the Machine
+//	Tick    once per TickEvery
+//	Step    for each message from another member
+//	Write   persists pending entries and votes, then sends the messages that depend on them
+//	Apply   passes committed entries to the StateMachine
 //
-// Run does that in production, and a simulation in any order. Tick and Step wait for no disk, so a slow fsync holds up no heartbeat.
+// Run drives a member in production; a simulation may use any order. Tick and Step never wait for
+// the disk, so a slow fsync does not delay heartbeats.
 //
-// The group sends no snapshots. A member that is too far behind fails with ErrBehind, its owner fetches a copy of the
-// machine from another one, and starts it again. So a store is never exchanged under its readers.
+// Raft sends no snapshots here. A member that is too far behind fails with ErrBehind, and its
+// owner copies another member's state and restarts it. A store is thus never replaced while in use.
 package raft

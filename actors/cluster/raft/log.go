@@ -16,7 +16,7 @@ import (
 	"kith/storage"
 )
 
-// A EntryID is an entry of the log.
+// EntryID identifies a log entry.
 type EntryID struct{ Index, Term uint64 }
 
 // First is where the log of every group begins: the machine that founds it is its first snapshot.
@@ -287,7 +287,7 @@ func (l *Log) EntriesAfter(applied EntryID, yield func(Entry) error) error {
 	return nil
 }
 
-// A raftStorage adds what only a Member knows to a Log.
+// raftStorage implements raft.Storage by adding the membership to a Log.
 type raftStorage struct {
 	*Log
 	members *pb.ConfState // guarded by the Member's mu

@@ -25,7 +25,7 @@ type Entry struct {
 	Local any    // what its proposal came with, on the member that has made it, unless that was told ErrLost
 }
 
-// A StateMachine is what the group keeps equal.
+// StateMachine is the state that Raft replicates.
 type StateMachine interface {
 	// Apply applies an entry, and stores its place with it, all or nothing. It need not be durable yet.
 	Apply(Entry) error

@@ -9,8 +9,8 @@ import (
 	"kith/actors/mutant"
 )
 
-// readQueue are those who wait until this member has everything that was committed before they came. It asks the leader how
-// much that is, once for all who wait, and the leader asks a majority whether it still leads.
+// readQueue batches linearizable reads. One ReadIndex request serves all waiting readers; the
+// leader confirms its leadership with a majority before it answers.
 type readQueue struct {
 	waiting  []func(bool) // have come since the last question
 	asking   []func(bool)

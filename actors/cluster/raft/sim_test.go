@@ -79,7 +79,7 @@ func (l *counterApp) Start(n *rafttest.Node) (m raft.StateMachine, err error) {
 	return b, err
 }
 
-// A counterMachine is the ledger on one node.
+// counterMachine is the counter's state machine on one node.
 type counterMachine struct {
 	*counterApp
 	n *rafttest.Node

@@ -6,9 +6,9 @@ import (
 	"go.etcd.io/raft/v3"
 )
 
-// A splitVote is an election in which several members have asked for votes at the same moment, as happens in one of a hundred.
-// If none wins, raft lets all wait for another half a second to a second. Here the best of them asks again soon. Shorter
-// times for all candidates would not do: with slow disks, no election would ever end.
+// splitVote tracks an election with several simultaneous candidates, about one in a hundred. If
+// none wins, etcd's Raft waits another 0.5 to 1 s; here the best candidate retries sooner. Shorter
+// timeouts for all candidates would keep elections from finishing on slow disks.
 type splitVote struct {
 	term   uint64
 	beaten bool // a rival has a longer log, or the same one and a lower id

@@ -86,10 +86,10 @@ func DropEvents(from, through uint64) *Act {
 // GoOn runs a program in another Step of the same counter.
 func GoOn(acts ...*Act) *Act { return &Act{What: &Act_GoOn{&Tell{Acts: acts}}} }
 
-// MarkRow puts a stamped row.
+// MarkRow puts a row with a revision.
 func MarkRow(key string) *Act { return &Act{What: &Act_Mark{key}} }
 
-// Recall replies the stamp of a row, as it is seen.
+// Recall replies the revision of a row, as it is seen.
 func Recall(key string) *Act { return &Act{What: &Act_Recall{key}} }
 
 // Ask replies the sum of another counter.

@@ -1,4 +1,3 @@
-// Package entitytest is what the tests of the kernel and of the host run: a
-// feature whose requests are small programs, and a store in memory. No server
-// links it.
+// Package entitytest provides fixtures for the tests of packages entity and host: a feature whose
+// requests are small programs, and an in-memory store. It is not linked into servers.
 package entitytest

@@ -77,7 +77,7 @@ func Feature() entity.Feature {
 		entity.External[*JudgeRequest, *JudgeResponse](),
 		entity.ConsumedBy(entity.Consumer{Name: "clerk", Events: []proto.Message{&Said{}}}),
 		entity.ConsumedBy(entity.Consumer{Name: "historian", Events: []proto.Message{&Said{}, &Noted{}}, Backfill: true}),
-		entity.ConsumedBy(entity.Consumer{Name: "courier", Events: []proto.Message{&Said{}}, StartEvent: &Noted{}, Concurrent: true}),
+		entity.ConsumedBy(entity.Consumer{Name: "concurrent", Events: []proto.Message{&Said{}}, StartEvent: &Noted{}, Concurrent: true}),
 		entity.Kind(pb.Kind_CONVERSATION, rules),
 		entity.Kind(pb.Kind_USER, people),
 	}}

@@ -29,7 +29,7 @@ var faults = []struct {
 	{"lost disks", 2, (*Node).loseDiskAtWorstTime},
 }
 
-// StartFaults begins faults, which go on until Calm.
+// StartFaults begins faults, which go on until StopFaults.
 func (w *Sim) StartFaults() {
 	w.faultsActive = true
 	w.After(w.RandDuration(time.Second), w.injectFault)

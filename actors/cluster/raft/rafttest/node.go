@@ -9,7 +9,7 @@ import (
 	"kith/storage"
 )
 
-// A server is what lasts of a member from one start to the next.
+// server is the state of a member that survives restarts.
 type server struct {
 	id        uint64
 	rows, log *Disk
@@ -35,7 +35,7 @@ type Node struct {
 	log             *raft.Log
 	machine         raft.StateMachine
 	applied         uint64
-	promisedBefore  uint64       // the seat's, at the start
+	promisedBefore  uint64       // the server's, at the start
 	offered         raft.EntryID // where the leader's log begins, if that has said so
 	tasks           []*Task
 	writer, applier *Task
@@ -98,7 +98,7 @@ func (w *Sim) start(s *server) {
 	n.After(w.RandDuration(raft.TickEvery), n.tick)
 }
 
-// fetch replaces the rows of a seat by the leader's, or by any node's while none leads, if that has enough of them.
+// fetch replaces the rows of a server by the leader's, or by any node's while none leads, if that has enough of them.
 func (w *Sim) fetch(s *server) bool {
 	from := w.Leader()
 	if all := w.Nodes(); from == nil && len(all) > 0 {
@@ -208,7 +208,7 @@ func (n *Node) sync(t *Task) {
 	t.Sleep(takes)
 }
 
-// checkedMachine is the machine of a node, as its member sees it.
+// checkedMachine wraps a node's state machine and checks each applied entry.
 type checkedMachine struct{ n *Node }
 
 // Apply implements raft.StateMachine.

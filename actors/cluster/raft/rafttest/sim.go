@@ -1,11 +1,12 @@
-// Package rafttest simulates a Raft group, for tests. The members, their logs and their stores are real. The network, the
-// disks and the clock are not: only one thing runs at a time, and a seed decides which.
+// Package rafttest simulates a Raft group deterministically. Members, logs and stores are real;
+// the network, disks and clock are simulated. One task runs at a time, chosen by a seed.
 //
-// A World checks what must hold for any machine: all members apply the same entries, a term has one leader, nobody
-// forgets a promise, and after the faults all stores are equal. An App adds a machine, its callers and their checks.
+// A [Sim] checks the invariants of any state machine: members apply the same entries, each term has
+// one leader, votes and acknowledgements survive restarts, and stores converge after faults. An
+// [App] adds a state machine, its clients and their checks.
 //
-// A seed repeats its run, with one exception: when Pebble begins a new memtable, which makes everything durable, depends on
-// random numbers of its own. So runs are short, and few stores get that far between two starts.
+// A seed reproduces its run, with one exception: Pebble's own random numbers affect when it rotates
+// a memtable, which syncs all writes. Runs are short, so few stores get that far between restarts.
 package rafttest
 
 import (
@@ -29,7 +30,7 @@ import (
 // Members says who is in a group.
 type Members struct{ Voters, Learners []uint64 }
 
-// An App is what the members keep equal.
+// App is the replicated application under test.
 type App interface {
 	// Found makes a store the first snapshot of a group.
 	Found(*storage.DB, Members) error
@@ -53,7 +54,7 @@ type Options struct {
 	EmptyReturns bool
 }
 
-// A Sim is a group in virtual time.
+// Sim is a Raft group that runs in virtual time.
 type Sim struct {
 	Options
 	Rand *rand.Rand
@@ -75,7 +76,7 @@ type Sim struct {
 	panicked bool
 }
 
-// New returns a World without members. t must not be parallel: etcd's Raft draws its timeouts from crypto/rand.
+// New returns a Sim without members. t must not be parallel: etcd's Raft draws its timeouts from crypto/rand.
 func New(t *testing.T, o Options) *Sim {
 	cryptotest.SetGlobalRandom(t, o.Seed)
 	if o.Counts == nil {
@@ -84,7 +85,7 @@ func New(t *testing.T, o Options) *Sim {
 	return &Sim{Options: o, Rand: rand.New(rand.NewPCG(o.Seed, 1)), digest: fnv.New64a()}
 }
 
-// Run calls story, ends all nodes, and returns the first failure.
+// Run calls scenario, ends all nodes, and returns the first failure.
 func (w *Sim) Run(scenario func()) error {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // A second core would only be woken for each turn of a Task.
 	w.guard(scenario)
@@ -187,7 +188,7 @@ func (w *Sim) Advance(d time.Duration) {
 	w.Await("time passes", func() bool { return over })
 }
 
-// awaitTimeout is how long something may take that has to happen.
+// awaitTimeout limits Await, in virtual time.
 const awaitTimeout = time.Minute
 
 // Await runs events until something is true, and reports whether all is well.
