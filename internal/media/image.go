@@ -41,11 +41,11 @@ const (
 
 var (
 	// ErrNotImage says that a file is no JPEG, PNG, GIF or WebP, or a broken or truncated one.
-	ErrNotImage = errors.New("the file is not a picture")
+	ErrNotImage = errors.New("the file is not an image")
 	// ErrTooManyPixels says that showing an image would take too much memory or time.
-	ErrTooManyPixels = errors.New("the picture is too large")
+	ErrTooManyPixels = errors.New("the image is too large")
 	// ErrBusy says that too many images are waiting. The same call may succeed later.
-	ErrBusy = errors.New("too many pictures are waiting")
+	ErrBusy = errors.New("too many images are waiting")
 )
 
 // ImageInfo describes the output of Cleaner.Image. The thumbnails of an animation show its first
@@ -93,7 +93,7 @@ func (c *Cleaner) Image(ctx context.Context, dst io.Writer, src io.ReaderAt, siz
 	}
 	p.clean.add(thumbnails)
 	if _, err := io.Copy(dst, p.clean.reader(in)); err != nil {
-		return ImageInfo{}, fmt.Errorf("write the picture: %w", err)
+		return ImageInfo{}, fmt.Errorf("write the image: %w", err)
 	}
 	return info, nil
 }

@@ -94,7 +94,7 @@ func (m *mp4) read(from, end, limit int64) []byte {
 	}
 	b := make([]byte, min(end-from, limit))
 	if n, err := m.r.ReadAt(b, from); n < len(b) {
-		m.err = fmt.Errorf("read the film: %w", err)
+		m.err = fmt.Errorf("read the video: %w", err)
 		return nil
 	}
 	return b

@@ -65,7 +65,7 @@ func (s *source) classifyError(err error) error {
 	case errors.Is(s.err, ErrTooManyPixels):
 		return s.err
 	case s.err != nil:
-		return fmt.Errorf("read the picture: %w", s.err)
+		return fmt.Errorf("read the image: %w", s.err)
 	case errors.Is(err, ErrTooManyPixels):
 		return err
 	}

@@ -22,7 +22,7 @@ const (
 )
 
 // ErrNotVideo says that a file begins like an MP4 but is broken, or has too many parts to clean.
-var ErrNotVideo = errors.New("the file is not a film")
+var ErrNotVideo = errors.New("the file is not a video")
 
 // videoBoxes lists, for each box that is entered, the children that are needed to play a video. All
 // others are blanked: udta, meta and uuid, which have places, devices and XMP, what makers invent,
@@ -72,7 +72,7 @@ func (c *Cleaner) cleanVideo(ctx context.Context, f *os.File, share int) (worked
 func cleanWithLease(ctx context.Context, f *os.File, share int, turn *lease) error {
 	info, err := f.Stat()
 	if err != nil {
-		return fmt.Errorf("read the film: %w", err)
+		return fmt.Errorf("read the video: %w", err)
 	}
 	turn.patient = true
 	in := &source{ctx: ctx, r: f, size: info.Size(), lease: turn}
@@ -92,7 +92,7 @@ func cleanWithLease(ctx context.Context, f *os.File, share int, turn *lease) err
 		return w.err
 	}
 	if err := w.write(f); err != nil {
-		return fmt.Errorf("clean the film: %w", err)
+		return fmt.Errorf("clean the video: %w", err)
 	}
 	return nil
 }

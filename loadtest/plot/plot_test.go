@@ -23,7 +23,7 @@ func TestSVG_IsWellFormedForAnyValues(t *testing.T) {
 		} {
 			svg := p.SVG(400)
 			if err := xml.Unmarshal(svg, new(struct{})); err != nil || regexp.MustCompile(`NaN|Inf|<script`).Match(svg) {
-				t.Errorf("with %v the picture is %s (%v)", v, svg, err)
+				t.Errorf("with %v the image is %s (%v)", v, svg, err)
 			}
 		}
 	}
@@ -34,7 +34,7 @@ func TestBars_ShareScaleFromZero(t *testing.T) {
 	svg := string(Bars{Groups: []Group{{Unit: result.Microseconds, Bars: bars}}}.SVG(400 + 2*margin))
 	for _, want := range []string{`width="100.0"`, `width="200.0"`, `M170.0 `, `H420.0`, "15–40", "20 µs"} {
 		if !strings.Contains(svg, want) {
-			t.Errorf("the picture is %s, want %s in it", svg, want)
+			t.Errorf("the image is %s, want %s in it", svg, want)
 		}
 	}
 }
