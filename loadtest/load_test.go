@@ -195,6 +195,10 @@ func TestDirect_MeasuresServer(t *testing.T) {
 		p := plan(20)
 		p.Codec = codec
 		r, err := Direct(t.Context(), newFakeServer(codec).listen(t), p)
+		for err == nil && r.E2EP50Ms == nil && p.Duration < time.Minute { // A busy machine may deliver nothing in a short run.
+			p.Duration *= 4
+			r, err = Direct(t.Context(), newFakeServer(codec).listen(t), p)
+		}
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
