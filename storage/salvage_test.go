@@ -218,7 +218,7 @@ func TestCopy_InterruptedDoesNotBecomeEmptyStore(t *testing.T) {
 		_, err := copyFiles(from, made, func(CopyProgress) {
 			tries++
 			if _, err := Open(onDisk(to)); !errors.Is(err, ErrIncompleteRestore) {
-				t.Errorf("after %d files: %v, want ErrHalf", tries, err)
+				t.Errorf("after %d files: %v, want ErrIncompleteRestore", tries, err)
 			}
 		})
 		return errors.Join(err, cut)
@@ -324,7 +324,7 @@ func TestFault_LogCreationErrorIsHiddenFromPebble(t *testing.T) {
 		for i := 0; d.Commit(numbered(i)) == nil; i++ {
 		}
 	}()
-	waits := regexp.MustCompile(`\[select \(no cases\)\]:\nkith/storage\.\(\*DB\)\.noLog`)
+	waits := regexp.MustCompile(`\[select \(no cases\)\]:\nkith/storage\.\(\*DB\)\.failLogCreation`)
 	for stacks := make([]byte, 1<<20); !waits.Match(stacks[:runtime.Stack(stacks, true)]); {
 		runtime.Gosched()
 	}

@@ -51,7 +51,7 @@ func (r *Registry) addConsumers(features []Feature) (errs []error) {
 			for _, e := range consumer.Events {
 				t := r.events.byName[e.ProtoReflect().Descriptor().FullName()]
 				if t == nil || t.Class == pb.Class_SIGNAL {
-					errs = append(errs, fmt.Errorf("%s: the follower %s wants %s, which is no event in a log", f.Name, consumer.Name, e.ProtoReflect().Descriptor().Name()))
+					errs = append(errs, fmt.Errorf("%s: the consumer %s wants %s, which is no event in a log", f.Name, consumer.Name, e.ProtoReflect().Descriptor().Name()))
 					continue
 				}
 				consumer.types[t.Number] = true
@@ -60,10 +60,10 @@ func (r *Registry) addConsumers(features []Feature) (errs []error) {
 				consumer.from = r.events.byName[consumer.StartEvent.ProtoReflect().Descriptor().FullName()].Number
 			}
 			if r.consumers[consumer.Name] != nil || consumer.Name == "" {
-				errs = append(errs, fmt.Errorf("%s: the follower %q needs a name of its own", f.Name, consumer.Name))
+				errs = append(errs, fmt.Errorf("%s: the consumer %q needs a name of its own", f.Name, consumer.Name))
 			}
 			if consumer.Index != nil && r.Indexer() != nil {
-				errs = append(errs, fmt.Errorf("%s: the follower %s keeps the index already", f.Name, r.Indexer().Name))
+				errs = append(errs, fmt.Errorf("%s: the consumer %s keeps the index already", f.Name, r.Indexer().Name))
 			}
 			r.consumers[consumer.Name] = &consumer
 		}

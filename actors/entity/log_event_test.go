@@ -67,12 +67,12 @@ func FuzzParseEvent(f *testing.F) {
 func TestEventRow_RejectsDamagedRow(t *testing.T) {
 	whole := entity.AppendEvent(7, entity.Header{Class: pb.Class_HISTORY, Number: 0x7000, Ordinal: 1, At: 1}, nil)
 	for name, damage := range map[string]func(row []byte) []byte{
-		"empty":             func([]byte) []byte { return nil },
-		"a newer format":    func(row []byte) []byte { row[0] = 3; return row },
-		"cut in the stamp":  func(row []byte) []byte { return row[:5] },
-		"cut in the header": func(row []byte) []byte { return row[:12] },
-		"cut at its end":    func(row []byte) []byte { return row[:len(row)-1] },
-		"no such answer":    func(row []byte) []byte { row[9] |= 0x80; return row },
+		"empty":               func([]byte) []byte { return nil },
+		"a newer format":      func(row []byte) []byte { row[0] = 3; return row },
+		"cut in the revision": func(row []byte) []byte { return row[:5] },
+		"cut in the header":   func(row []byte) []byte { return row[:12] },
+		"cut at its end":      func(row []byte) []byte { return row[:len(row)-1] },
+		"no such answer":      func(row []byte) []byte { row[9] |= 0x80; return row },
 		"an answer too long": func(row []byte) []byte {
 			row[9] |= 0x80
 			return append(row, append(make([]byte, 12), byte(len(row)))...)

@@ -242,12 +242,12 @@ func TestRewrite_WorksOnPendingEvent(t *testing.T) {
 		t.Errorf("%d events are pending", events)
 	}
 	if e := w.event(1); text(e) != "a3" || e.Revision != revision {
-		t.Errorf("event 1: %q of stamp %d, want a3 of %d", text(e), e.Revision, revision)
+		t.Errorf("event 1: %q of revision %d, want a3 of %d", text(e), e.Revision, revision)
 	}
 	// The log is rewritten in later commits, and stays that of the first: whoever has
 	// seen event 2 as of that commit has not missed it as of the third.
 	if e, c := w.event(2), w.event(3); text(e) != "b4" || e.Revision != c.Revision-2 {
-		t.Errorf("event 2: %q of stamp %d, want b4 of %d", text(e), e.Revision, c.Revision-2)
+		t.Errorf("event 2: %q of revision %d, want b4 of %d", text(e), e.Revision, c.Revision-2)
 	}
 }
 

@@ -105,14 +105,14 @@ func TestTable_RevisionVisibleOnlyToQueries(t *testing.T) {
 	first := w.revision
 	w.must(MarkRow("b"))
 	look := w.ask(&LookRequest{Acts: []*Act{Recall("a"), Recall("b")}})
-	wantNumbers(t, "stamps", look.Numbers, first, w.revision)
+	wantNumbers(t, "revisions", look.Numbers, first, w.revision)
 	for _, cold := range []bool{false, true} {
 		if cold {
 			w.restart()
 		}
 		wantNumbers(t, "what a command sees", w.must(Recall("a"), MarkRow("a"), Recall("a")), 0, 0)
 	}
-	wantNumbers(t, "the stamp after another write", w.ask(&LookRequest{Acts: []*Act{Recall("a")}}).Numbers, w.revision)
+	wantNumbers(t, "the revision after another write", w.ask(&LookRequest{Acts: []*Act{Recall("a")}}).Numbers, w.revision)
 }
 
 // TestRangeDelete_MatchesMapModel runs random programs of writes and range

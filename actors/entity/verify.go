@@ -259,7 +259,7 @@ func (w *verifier) decode(table uint32, key Key, val []byte) proto.Message {
 	}
 	w.checkErased(d, key, m)
 	if tableOf(d).Stamped && len(val) > revisionOffset+8 && getRevision(val) > w.revision {
-		w.problem("%s has the stamp %d, and the last commit %d", rowName(d, key), getRevision(val), w.revision)
+		w.problem("%s has the revision %d, and the last commit %d", rowName(d, key), getRevision(val), w.revision)
 	}
 	return m
 }

@@ -117,11 +117,11 @@ func (l *logCheck) checkOrder(w *verifier, seq uint64, h header) {
 func (l *logCheck) checkRevision(w *verifier, seq, revision uint64) {
 	switch {
 	case revision == 0:
-		w.problem("event %d has no stamp", seq)
+		w.problem("event %d has no revision", seq)
 	case revision > w.revision:
-		w.problem("event %d has the stamp %d, and the last commit %d", seq, revision, w.revision)
+		w.problem("event %d has the revision %d, and the last commit %d", seq, revision, w.revision)
 	case revision < l.revision:
-		w.problem("event %d has the stamp %d, which is lower than %d before it", seq, revision, l.revision)
+		w.problem("event %d has the revision %d, which is lower than %d before it", seq, revision, l.revision)
 	default:
 		l.revision = revision
 	}

@@ -188,9 +188,9 @@ func TestVerify_ReportsEveryKindOfDamage(t *testing.T) {
 		{"an event out of its time", func(w *fixture) []entity.Write {
 			return []entity.Write{w.withHeader(2, func(h *entity.Header) { h.At -= 1000 })}
 		}, "event 2 is earlier than the one before it"},
-		{"no stamp", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(3, 0)} }, "event 3 has no stamp"},
-		{"a stamp of the future", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(3, 99)} }, "event 3 has the stamp 99, and the last commit"},
-		{"a stamp that falls", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(4, 1)} }, "event 4 has the stamp 1, which is lower than 2"},
+		{"no revision", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(3, 0)} }, "event 3 has no revision"},
+		{"a revision of the future", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(3, 99)} }, "event 3 has the revision 99, and the last commit"},
+		{"a revision that falls", func(w *fixture) []entity.Write { return []entity.Write{w.withRevision(4, 1)} }, "event 4 has the revision 1, which is lower than 2"},
 		{"a log without a beginning", func(w *fixture) []entity.Write { return gone(key(originTable, nil)) }, "its log has events and no beginning"},
 		{"a row that cannot be decoded", func(w *fixture) []entity.Write {
 			return []entity.Write{{Key: key(countTable, str("k")), Val: []byte{0x08}}}

@@ -134,7 +134,7 @@ func TestCommit_SkipsGroupWithoutWrites(t *testing.T) {
 	view := n.store.Snapshot()
 	revision, at, err := entity.ReadRevision(view)
 	if err != nil || revision != 1 || !at.At.Equal(n.wall) {
-		t.Errorf("stamp %d of %v, %v; want 1 of %v", revision, at.At, err, n.wall)
+		t.Errorf("revision %d of %v, %v; want 1 of %v", revision, at.At, err, n.wall)
 	}
 	n.heard = nil
 	n.submit("empty", 1, Now(), Signal("p"))
@@ -173,13 +173,13 @@ func TestCommit_RevisionsIncrease(t *testing.T) {
 		}
 		n.start()
 	}
-	n.wantNumbers("stamps", revisions, 1, 1, 2, 2, 3, 3, 4, 4)
+	n.wantNumbers("revisions", revisions, 1, 1, 2, 2, 3, 3, 4, 4)
 	var page entity.Page
 	n.Replay(n.caller("acme", "ann"), nil, entity.Conversation(n.tenant("acme"), 1), 0, 9, func(p entity.Page) { page = p })
 	n.answer()
 	for i, e := range page.Events {
 		if e.Revision != uint64(i+1) {
-			t.Errorf("event %d has stamp %d in its row", e.Seq, e.Revision)
+			t.Errorf("event %d has revision %d in its row", e.Seq, e.Revision)
 		}
 	}
 	if len(page.Events) != 4 {

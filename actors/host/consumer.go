@@ -121,7 +121,7 @@ func (c *Core) startConsumers(view entity.Reader, at entity.CommitMeta) error {
 	for _, name := range slices.Sorted(maps.Keys(c.Consumers)) {
 		declared := c.Registry.Consumer(name)
 		if declared == nil {
-			return fmt.Errorf("no feature has the follower %s", name)
+			return fmt.Errorf("no feature has the consumer %s", name)
 		}
 		f := &consumerRunner{core: c, Consumer: declared, handler: c.Consumers[name], queues: map[entity.Ref]*eventQueue{}, resumeAt: -1}
 		if i := slices.IndexFunc(before, func(p *entity.Progress) bool { return p.Follower == name }); i >= 0 {
@@ -288,7 +288,7 @@ func (f *consumerRunner) trackStall(view entity.Reader, err error) {
 		}
 		f.stuckAt, f.backfillKey = 0, f.backfillStart()
 		f.core.metrics.skipped.Add(float64(f.commit - from))
-		f.core.Log.Error("a follower has skipped a damaged part of the journal", "follower", f.Name, "commits", f.commit-from)
+		f.core.Log.Error("a consumer has skipped a damaged part of the journal", "consumer", f.Name, "commits", f.commit-from)
 	}
 }
 
@@ -342,7 +342,7 @@ func (f *consumerRunner) readLogs(view entity.Reader, events []entity.JournalEnt
 func (f *consumerRunner) failed(err error) {
 	if err != nil && !f.faultLogged {
 		f.core.metrics.unreadable.Inc()
-		f.core.Log.Error("a follower cannot read what has happened; it waits", "follower", f.Name, "error", err)
+		f.core.Log.Error("a consumer cannot read what has happened; it waits", "consumer", f.Name, "error", err)
 	}
 	f.faultLogged = err != nil
 }
@@ -422,7 +422,7 @@ func (f *consumerRunner) handle(e entity.JournalEntry, done func(err error, pani
 	defer func() {
 		if p := recover(); p != nil {
 			f.core.metrics.panics.Inc()
-			f.core.Log.Error("a follower panicked", "follower", f.Name, "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
+			f.core.Log.Error("a consumer panicked", "consumer", f.Name, "panic", fmt.Sprintf("%T", p), "stack", string(debug.Stack()))
 			done(errPanicked, true)
 		}
 	}()
@@ -431,7 +431,7 @@ func (f *consumerRunner) handle(e entity.JournalEntry, done func(err error, pani
 	}
 }
 
-var errPanicked = errors.New("the follower has panicked at this event; the server's log has the details")
+var errPanicked = errors.New("the consumer has panicked at this event; the server's log has the details")
 
 // ended goes on after the first event of a queue was handled. If that has failed, the queue moves to
 // the outbox.

@@ -118,14 +118,14 @@ func TestConsumer_JournalIsEmptyWithoutAny(t *testing.T) {
 	n := newNode(t)
 	n.submit("a", 1, Say("x"))
 	n.settle()
-	n.wantJournal("without followers", 0)
+	n.wantJournal("without consumers", 0)
 	o := &fakeConsumer{}
 	n.config.Consumers = map[string]Consumer{"clerk": o}
 	n.start()
 	n.submit("a", 1, Say("y"))
 	n.submit("b", 2, Add("a")) // It is no event.
 	n.settle()
-	o.want(t, "a follower that does not want the past", "1/2")
+	o.want(t, "a consumer that does not want the past", "1/2")
 	n.config.Consumers = nil
 	n.start()
 	n.Tick()

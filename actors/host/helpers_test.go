@@ -158,7 +158,7 @@ func (n *node) pass(d time.Duration) {
 func (n *node) Published(e *entity.Event) {
 	n.heard = append(n.heard, fmt.Sprintf("%s %d of %d", e.Type.Name, e.Seq, e.Ref.ID))
 	if e.Seq != 0 && e.Revision == 0 {
-		n.t.Errorf("event %d was published without a stamp", e.Seq)
+		n.t.Errorf("event %d was published without a revision", e.Seq)
 	}
 }
 
