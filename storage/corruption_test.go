@@ -83,6 +83,9 @@ func corruptions(size int) []corruption {
 // Whatever happens to one file of a store, either all acknowledged data is readable, or
 // the damage is detected, the file is named, and nothing is deleted.
 func TestCorruption_NeverReturnsWrongRows(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for _, clean := range []bool{true, false} {
 		whole, groups := oldStore(t, clean)
 		names, err := whole.List("db")

@@ -145,6 +145,9 @@ func chunksOf(t *testing.T, b []byte, log uint32) (places []int) {
 }
 
 func TestWAL_DetectsBadRecordInMiddle(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	mem := vfs.NewCrashableMem()
 	d := mustOpen(t, small(mem))
 	for i := range 40 {

@@ -119,6 +119,9 @@ func TestFault_FailedLogWriteIsNotAcknowledged(t *testing.T) {
 // A fault ends the process, wherever in Pebble it occurs, so this test starts child
 // processes. Each opens the store that the previous one has left.
 func TestFault_FailingDiskExitsWithoutLoss(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	if dir := os.Getenv("KITH_STORAGE_FAIL_DIR"); dir != "" {
 		commitUntilTheDiskFails(t, dir)
 		return

@@ -46,6 +46,9 @@ func (o *outage) MaybeError(op errorfs.Op) error {
 // cut, it can be opened again, has everything that was acknowledged, and is not
 // reported as damaged.
 func TestOpen_SucceedsAfterEveryPowerCut(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	for seed := range uint64(rounds(25, 1000)) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		disk, groups := vfs.NewCrashableMem(), int64(0)
