@@ -15,39 +15,39 @@ import (
 
 // A Method is one rpc and the code that answers it.
 type Method struct {
-	Feature  string
-	Name     string  // "Reactions.React"
-	On       pb.Kind // the kind of entity that runs it
-	Internal bool    // only entities may call it, by Tell
-	Frees    bool    // it goes on when the disk is nearly full
-	readOnly bool
-	Pace     time.Duration // a caller is heard so often by one entity; 0: always
-	Urgent   bool          // a device is heard although others of its user ask too often
-	Borrows  int           // bytes of memory that a call may need besides its request
-	Yields   bool          // it is refused, or as a timer put off, while many tells of its entity wait
-	Searches bool          // it has a request limit apart from other queries
-	Always   bool          // people who do not meet a requirement may call it over HTTP
-	Since    uint32        // the Contract in which it came
-	Gateway  bool          // no entity runs it: the gateway answers it, over HTTP
-	Open     bool          // it needs no token
-	AsUser   pb.Op_Scope   // what a server key needs to call it as a user
-	AsTenant pb.Op_Scope   // and as the tenant; 0: no key can
+	Feature       string
+	Name          string  // "Reactions.React"
+	On            pb.Kind // the kind of entity that runs it
+	Internal      bool    // only entities may call it, by Tell
+	Frees         bool    // it goes on when the disk is nearly full
+	readOnly      bool
+	Pace          time.Duration // a caller is heard so often by one entity; 0: always
+	Urgent        bool          // a device is heard although others of its user ask too often
+	ReservedBytes int           // bytes of memory that a call may need besides its request
+	Yields        bool          // it is refused, or as a timer put off, while many tells of its entity wait
+	Searches      bool          // it has a request limit apart from other queries
+	Always        bool          // people who do not meet a requirement may call it over HTTP
+	Since         uint32        // the Contract in which it came
+	Gateway       bool          // no entity runs it: the gateway answers it, over HTTP
+	Open          bool          // it needs no token
+	AsUser        pb.Op_Scope   // what a server key needs to call it as a user
+	AsTenant      pb.Op_Scope   // and as the tenant; 0: no key can
 
 	before  []func(*Tx, proto.Message) error
 	command func(*Tx, proto.Message) (proto.Message, error)
 	query   func(*View, proto.Message) (proto.Message, error)
 
-	request protoreflect.MessageType
-	reply   protoreflect.MessageType
-	to      protoreflect.FieldDescriptor // names the entity; nil: the caller
-	pair    protoreflect.FieldDescriptor // names the other user of a direct
-	state   protoreflect.FieldDescriptor // says what begins or ends; nil: nothing does
-	post    protoreflect.FieldDescriptor // the entity is the thread of this post; nil: it is none
-	guesses protoreflect.FieldDescriptor // may have a username; nil: none has
-	kind    *KindRules                   // of the entity
-	creates bool
-	page    bool // the entity is the page of a user, whom `to` names
-	numeric bool // the reply has nothing but numbers
+	request       protoreflect.MessageType
+	reply         protoreflect.MessageType
+	to            protoreflect.FieldDescriptor // names the entity; nil: the caller
+	pair          protoreflect.FieldDescriptor // names the other user of a direct
+	state         protoreflect.FieldDescriptor // says what begins or ends; nil: nothing does
+	post          protoreflect.FieldDescriptor // the entity is the thread of this post; nil: it is none
+	usernameField protoreflect.FieldDescriptor // may have a username; nil: none has
+	kind          *KindRules                   // of the entity
+	creates       bool
+	page          bool // the entity is the page of a user, whom `to` names
+	numeric       bool // the reply has nothing but numbers
 }
 
 // ReadOnly reports whether the method is a query.
@@ -92,10 +92,10 @@ func describe(rpc protoreflect.MethodDescriptor) (*Method, *pb.Op) {
 	return &Method{
 		Name: methodName(rpc), On: op.GetOn(), Internal: op.GetInternal(), Frees: op.GetFrees(), readOnly: readOnly,
 		Pace: time.Duration(op.GetPaceMs()) * time.Millisecond, Urgent: op.GetUrgent(), Always: op.GetAlways(), Since: op.GetSince(),
-		Borrows: int(op.GetBorrowsKib()) << 10, Yields: op.GetYields(), Searches: op.GetSearches(),
+		ReservedBytes: int(op.GetBorrowsKib()) << 10, Yields: op.GetYields(), Searches: op.GetSearches(),
 		Gateway: op.GetGateway(), Open: op.GetOpen(), AsUser: cmp.Or(op.GetAsUser(), usual), AsTenant: op.GetAsTenant(),
-		guesses: rpc.Input().Fields().ByName(protoreflect.Name(op.GetGuesses())),
-		creates: op.GetCreates(), page: op.GetPage(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),
+		usernameField: rpc.Input().Fields().ByName(protoreflect.Name(op.GetGuesses())),
+		creates:       op.GetCreates(), page: op.GetPage(), state: stateOf(rpc.Input()), numeric: numeric(rpc.Output()),
 	}, op
 }
 
@@ -169,13 +169,13 @@ func methodName(rpc protoreflect.MethodDescriptor) string {
 
 // ProbesUsername reports whether the reply to a call shows if somebody has a username. None has spaces, or letters beyond ASCII.
 func (c *Call) ProbesUsername() bool {
-	if c.Method.guesses == nil {
+	if c.Method.usernameField == nil {
 		return false
 	}
 	if paged, ok := c.Req.(interface{ GetCursor() string }); ok && paged.GetCursor() != "" {
 		return false
 	}
-	name := strings.ToLower(strings.TrimSpace(c.Req.ProtoReflect().Get(c.Method.guesses).String())) // As in Name.
+	name := strings.ToLower(strings.TrimSpace(c.Req.ProtoReflect().Get(c.Method.usernameField).String())) // As in Name.
 	return !strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 

@@ -111,11 +111,11 @@ const (
 // startConsumers starts the consumers where they were at the last commit. A new one begins now, or with the
 // oldest event of all logs. That must be durable before anything happens.
 func (c *Core) startConsumers(view entity.Reader, at entity.CommitMeta) error {
-	fs := &c.consumers
-	fs.core, fs.byName = c, map[string]*consumerRunner{}
+	cs := &c.consumers
+	cs.core, cs.byName = c, map[string]*consumerRunner{}
 	if c.indexConsumer != nil && c.replicatedLog != nil {
 		kept, _ := c.journalStart(at)
-		fs.dropped.Store(kept) // At most, as an earlier leader has stored.
+		cs.dropped.Store(kept) // At most, as an earlier leader has stored.
 	}
 	before, begins := at.Consumers, false
 	for _, name := range slices.Sorted(maps.Keys(c.Consumers)) {
@@ -134,12 +134,12 @@ func (c *Core) startConsumers(view entity.Reader, at entity.CommitMeta) error {
 		f.startedTenants.Store(&come.Begun)
 		f.wanted.Store(c.journaled.Load())
 		f.commit, f.backfillKey, f.stuckAt = come.Commit, come.Read, come.StuckAt
-		fs.byName[name], fs.all = f, append(fs.all, f)
+		cs.byName[name], cs.all = f, append(cs.all, f)
 	}
 	if !begins {
 		return nil
 	}
-	at.Consumers = fs.progress() // The time stays: nothing says yet that it is right.
+	at.Consumers = cs.progress() // The time stays: nothing says yet that it is right.
 	return c.commit([]entity.Write{entity.RevisionRow(c.revision, at)})
 }
 
@@ -152,21 +152,21 @@ func (f *consumerRunner) backfillStart() []byte {
 }
 
 // progress returns what a commit stores about the consumers.
-func (fs *consumerSet) progress() (all []*entity.Progress) {
-	for _, f := range fs.all {
+func (cs *consumerSet) progress() (all []*entity.Progress) {
+	for _, f := range cs.all {
 		come := f.progress.Load()
 		f.stored.Store(come)
 		all = append(all, f.withStartedTenants(come))
 	}
-	if commit, any := fs.indexed(); any {
-		all = append(all, &entity.Progress{Follower: fs.core.indexConsumer.Name, Commit: max(commit, fs.dropped.Load())})
+	if commit, any := cs.indexed(); any {
+		all = append(all, &entity.Progress{Follower: cs.core.indexConsumer.Name, Commit: max(commit, cs.dropped.Load())})
 	}
 	return all
 }
 
 // indexed returns the last commit that the indexes of all nodes have read, if there may be any.
-func (fs *consumerSet) indexed() (commit uint64, any bool) {
-	c := fs.core
+func (cs *consumerSet) indexed() (commit uint64, any bool) {
+	c := cs.core
 	if commit, any = c.Indexed(); c.indexConsumer == nil || c.OthersIndexed == nil {
 		return commit, any
 	}
@@ -181,10 +181,10 @@ func (fs *consumerSet) indexed() (commit uint64, any bool) {
 }
 
 // record adds an event to the journal if somebody wants it.
-func (fs *consumerSet) record(e *entity.Event) {
-	c := fs.core
+func (cs *consumerSet) record(e *entity.Event) {
+	c := cs.core
 	wanted := c.tails.any.Load() || c.indexConsumer != nil && (c.indexer != nil || c.replicatedLog != nil) && c.indexConsumer.Consumes(e.Type.Number)
-	for _, f := range fs.all {
+	for _, f := range cs.all {
 		if f.StartsWith(e.Type.Number) {
 			f.startTenant(e.Ref.Tenant)
 		}
@@ -194,13 +194,13 @@ func (fs *consumerSet) record(e *entity.Event) {
 		}
 	}
 	if wanted {
-		fs.journal.Add(e)
+		cs.journal.Add(e)
 	}
 }
 
 // released wakes the consumers for whom a commit may have events. The others pass over it at the next tick.
-func (fs *consumerSet) released(revision uint64) {
-	for _, f := range fs.all {
+func (cs *consumerSet) released(revision uint64) {
+	for _, f := range cs.all {
 		if f.wanted.Load() >= revision {
 			f.wake()
 		}
@@ -209,21 +209,21 @@ func (fs *consumerSet) released(revision uint64) {
 
 // tick moves events that take too long to the outbox, and deletes the part of the journal that all
 // consumers have handled. The same commit stores how far they have come.
-func (fs *consumerSet) tick() {
-	done, changed := fs.core.journaled.Load(), false
-	for _, f := range fs.all {
+func (cs *consumerSet) tick() {
+	done, changed := cs.core.journaled.Load(), false
+	for _, f := range cs.all {
 		f.spillSlow()
 		f.wake()
 		come := f.progress.Load()
 		done, changed = min(done, come.Commit), changed || come != f.stored.Load()
 	}
-	if commit, any := fs.indexed(); any {
+	if commit, any := cs.indexed(); any {
 		done = min(done, commit)
 	}
-	done = max(fs.core.tails.seen(fs.core.Clock.Elapsed(), done), fs.dropped.Load())
-	if done > fs.dropped.Load() || changed {
-		fs.dropped.Store(done)
-		fs.core.push(0, commitItem{out: entity.Outcome{Writes: []entity.Write{entity.DropJournal(done)}}})
+	done = max(cs.core.tails.seen(cs.core.Clock.Elapsed(), done), cs.dropped.Load())
+	if done > cs.dropped.Load() || changed {
+		cs.dropped.Store(done)
+		cs.core.push(0, commitItem{out: entity.Outcome{Writes: []entity.Write{entity.DropJournal(done)}}})
 	}
 }
 

@@ -71,7 +71,7 @@ func (s *Server) awaitFor(user ratelimit.User, c *entity.Call, size int) (proto.
 	if refused := s.requests.TakeLookup(c, s.policy(c.Caller.Tenant), s.now); refused != nil {
 		return nil, refusal(refused)
 	}
-	size += c.Method.Borrows
+	size += c.Method.ReservedBytes
 	if refused := s.requests.ReserveMemory(user, size); refused != nil {
 		return nil, refusal(refused)
 	}

@@ -300,7 +300,7 @@ func (s *Session) appendResult(dst []byte, id uint32, m *entity.Method, reply pr
 // request needs, in bytes.
 func (s *Session) submit(c *entity.Call, size int, done func(entity.Result)) {
 	h, user := s.hub, ratelimit.UserOf(c.Caller)
-	size += c.Method.Borrows
+	size += c.Method.ReservedBytes
 	if refused := h.Requests.ReserveMemory(user, size); refused != nil {
 		done(entity.Result{Err: refused})
 		return

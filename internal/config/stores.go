@@ -30,7 +30,7 @@ func (c Config) OpenStore(log *slog.Logger) (*storage.DB, error) {
 		err = fmt.Errorf("%w: it was removed, or a restore was interrupted; put it back, run kith restore, or use an empty data folder", err)
 	}
 	if err == nil { // No other server writes here now.
-		keyfile.RemoveDrafts(c.DataDir)
+		keyfile.RemoveTempFiles(c.DataDir)
 	}
 	return db, err
 }

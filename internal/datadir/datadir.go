@@ -50,7 +50,7 @@ func MayRestore(dir string) error {
 		return err
 	}
 	for _, f := range files {
-		if !slices.Contains(besideStore, f.Name()) && !strings.HasPrefix(f.Name(), keyfile.DraftPrefix) {
+		if !slices.Contains(besideStore, f.Name()) && !strings.HasPrefix(f.Name(), keyfile.TempPrefix) {
 			return fmt.Errorf("%s is not empty, it contains %s; use another folder", dir, f.Name())
 		}
 	}

@@ -21,7 +21,7 @@ func CopyFingerprints(from, to string) (tenants []string, err error) {
 		return nil, nil
 	}
 	for _, f := range files {
-		if strings.HasPrefix(f.Name(), keyfile.DraftPrefix) {
+		if strings.HasPrefix(f.Name(), keyfile.TempPrefix) {
 			continue
 		}
 		text, err := keyfile.Read(filepath.Join(from, f.Name()))

@@ -15,11 +15,11 @@ import (
 // has 150 KB.
 const MaxBytes = 1 << 20
 
-// DraftPrefix begins the name of a file that is being written. A power cut may leave one.
-const DraftPrefix = ".new-"
+// TempPrefix begins the name of a file that is being written. A power cut may leave one.
+const TempPrefix = ".new-"
 
-// others are the permissions of everybody except the file's owner.
-const others fs.FileMode = 0o077
+// groupAndOtherPerms are the permissions of everybody except the file's owner.
+const groupAndOtherPerms fs.FileMode = 0o077
 
 // Read reads a regular file of bounded size.
 func Read(path string) ([]byte, error) {
@@ -33,7 +33,7 @@ func ReadPrivate(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if mode.Perm()&others != 0 {
+	if mode.Perm()&groupAndOtherPerms != 0 {
 		return nil, fmt.Errorf("other users have access to %s (mode %04o), so they may have read its secret: "+
 			"make a new secret, or run `chmod 600 %s` if you are sure that they have not", path, mode.Perm(), path)
 	}
@@ -68,7 +68,7 @@ func read(path string) (text []byte, mode fs.FileMode, err error) {
 // Make writes a new file that only its owner can read. After a power cut the file is
 // complete or does not exist. An existing file is left unchanged.
 func Make(path string, text []byte) error {
-	temporary, err := draft(filepath.Dir(path), text)
+	temporary, err := writeTemp(filepath.Dir(path), text)
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func Make(path string, text []byte) error {
 // Replace does the same as Make, but replaces an existing file. After a power cut the file
 // has either the old or the new content.
 func Replace(path string, text []byte) error {
-	temporary, err := draft(filepath.Dir(path), text)
+	temporary, err := writeTemp(filepath.Dir(path), text)
 	if err != nil {
 		return err
 	}
@@ -94,21 +94,21 @@ func Replace(path string, text []byte) error {
 	return SyncFolder(filepath.Dir(path))
 }
 
-// RemoveDrafts removes the half-written files that crashes have left in dir, as far as it can.
-func RemoveDrafts(dir string) {
-	names, _ := fs.Glob(os.DirFS(dir), DraftPrefix+"*") // The pattern is valid.
+// RemoveTempFiles removes the half-written files that crashes have left in dir, as far as it can.
+func RemoveTempFiles(dir string) {
+	names, _ := fs.Glob(os.DirFS(dir), TempPrefix+"*") // The pattern is valid.
 	for _, name := range names {
 		_ = os.Remove(filepath.Join(dir, name)) // It only takes space.
 	}
 }
 
-// draft writes text durably to a new temporary file in dir. os.CreateTemp creates the file
+// writeTemp writes text durably to a new temporary file in dir. os.CreateTemp creates the file
 // with mode 0600.
-func draft(dir string, text []byte) (string, error) {
+func writeTemp(dir string, text []byte) (string, error) {
 	if err := MakeFolder(dir); err != nil {
 		return "", fmt.Errorf("make the folder: %w", err)
 	}
-	f, err := os.CreateTemp(dir, DraftPrefix)
+	f, err := os.CreateTemp(dir, TempPrefix)
 	if err != nil {
 		return "", err
 	}
